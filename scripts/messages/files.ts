@@ -10,9 +10,8 @@ export const apiNotes: Readonly<Record<string, string>> = {
     "finds offsets by timestamp, or the earliest, latest, local and tiered ones. KIP-79, KIP-207, KIP-405, KIP-734.",
   Metadata:
     "brokers, controller, topics and their leaders. Creates topics when asked and allowed. KIP-4, KIP-516.",
-  OffsetCommit: "stores the positions of a group. KIP-98, KIP-345, KIP-848.",
-  OffsetFetch:
-    "reads the committed positions of groups. KIP-447 (requireStable), KIP-709 (batched), KIP-848.",
+  OffsetCommit: "stores the committed offsets of a group. KIP-98, KIP-345, KIP-848.",
+  OffsetFetch: "reads the committed offsets of groups. KIP-447 (requireStable), KIP-709 (batched), KIP-848.",
   FindCoordinator: "which broker owns a group, a transaction or a share partition. KIP-699 (batched).",
   JoinGroup: "becomes a member and begins a rebalance. KIP-62, KIP-345, KIP-394, KIP-800, KIP-814.",
   Heartbeat: "says that a member is alive. KIP-345.",

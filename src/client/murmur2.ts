@@ -1,4 +1,4 @@
-/** The 32-bit MurmurHash2, which Kafka's clients use to choose the partition of a key. */
+/** The 32-bit MurmurHash2, which Kafka clients use to choose the partition of a key. */
 
 const SEED = 0x9747b28c;
 const MULTIPLIER = 0x5bd1e995;

@@ -9,7 +9,7 @@ import { storeRecords } from "./producer/store_records.ts";
 import { encodeUtf8, textOf } from "../common/core/bytes/bytes.ts";
 import { applicationTopic } from "../common/core/topic_names.ts";
 
-/** The name of the entry that lists the stores and topics of an application. */
+/** The name of the entry that lists the state stores and topics of an application. */
 export const APPLICATION_ENTRY = "application";
 
 export async function readEntries(

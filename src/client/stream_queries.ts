@@ -34,12 +34,14 @@ export interface StoreQuery {
   readonly sinceMs?: number | undefined;
   readonly untilMs?: number | undefined;
   readonly limit: number;
-  /** Whether keys and values use the stores' own text format instead of JSON. That format preserves their types. */
+  /**
+   * Whether keys and values use the state stores' own text format instead of JSON. That format preserves their types.
+   */
   readonly isTyped?: boolean;
 }
 
 export interface FoundRow {
-  /** The row's key as text: JSON, or the stores' typed format if the query has `isTyped`. */
+  /** The row's key as text: JSON, or the state stores' typed format if the query has `isTyped`. */
   readonly key: string;
   readonly value: string;
   readonly timestamp: number;

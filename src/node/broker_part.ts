@@ -1,5 +1,5 @@
 /**
- * Opens, starts and stops the broker of a node, with its partition logs, client listeners and optional remote storage.
+ * Opens, starts and stops the broker of a node, with its partition logs, client listeners and optional tiered storage.
  */
 
 import { Broker } from "../engine/broker/broker.ts";
@@ -22,7 +22,7 @@ import { ownUsers } from "./login/own_users.ts";
 import { DRAIN_MS, type NodeContext, supportedFeatures } from "./node_context.ts";
 import { openFilesFinding } from "./open_files.ts";
 import type { QuorumPart } from "./quorum_part.ts";
-import type { RemoteStorage } from "./remote_storage.ts";
+import type { TieredStorage } from "./tiered_storage.ts";
 
 /** What a broker needs in order to start: its configuration, directories and listeners. */
 export interface BrokerPlace {
@@ -35,13 +35,13 @@ export interface BrokerPlace {
 }
 
 /**
- * Loads the remote storage code lazily, only on a node that uses it. Returns null without `remote.storage.url`, but
- * throws if the node has used remote storage before.
+ * Loads the tiered storage code lazily, only on a node that uses it. Returns null without `remote.storage.url`, but
+ * throws if the node has used tiered storage before.
  */
-async function remoteStorageOf(
+async function tieredStorageOf(
   { platform, logger, options }: NodeContext,
   { config, directories }: BrokerPlace,
-): Promise<RemoteStorage | null> {
+): Promise<TieredStorage | null> {
   const url = config.get("remote.storage.url");
   const note = new StoreNote(platform.disk, directories.metadata);
   if (url === null) {
@@ -52,14 +52,14 @@ async function remoteStorageOf(
         `delete ${note.path} instead`,
     );
   }
-  if (options.remoteStorage !== undefined) return options.remoteStorage({ url, note });
-  const [{ openStore }, { RemoteStorage }] = await Promise.all([
+  if (options.tieredStorage !== undefined) return options.tieredStorage({ url, note });
+  const [{ openStore }, { TieredStorage }] = await Promise.all([
     import("../engine/tier/store/open_store.ts"),
-    import("./remote_storage.ts"),
+    import("./tiered_storage.ts"),
   ]);
   const isReadOnly = config.get("remote.storage.read.only");
   const store = await openStore({ url, ...storeSettings(config) }, platform, isReadOnly ? null : logger);
-  return new RemoteStorage({ store, url, note });
+  return new TieredStorage({ store, url, note });
 }
 
 function featureServices({ options, clients, schemas }: NodeContext, clusterId: string): MirrorServices {
@@ -81,7 +81,7 @@ export class BrokerPart {
   readonly apis: HandlerTable;
   readonly #context: NodeContext;
   readonly #place: BrokerPlace;
-  readonly #remote: RemoteStorage | null;
+  readonly #remote: TieredStorage | null;
 
   private constructor(
     context: NodeContext,
@@ -90,7 +90,7 @@ export class BrokerPart {
       readonly broker: Broker;
       readonly logs: LogManager;
       readonly apis: HandlerTable;
-      readonly remote: RemoteStorage | null;
+      readonly remote: TieredStorage | null;
     },
   ) {
     this.#remote = parts.remote;
@@ -112,7 +112,7 @@ export class BrokerPart {
     );
     reports.onOpened();
     context.onFailure(async () => void await logs.close());
-    const remote = await remoteStorageOf(context, place);
+    const remote = await tieredStorageOf(context, place);
     context.onFailure(() => remote?.stop());
     const broker = new Broker({
       nodeId: metas.metadata.nodeId,
@@ -140,7 +140,7 @@ export class BrokerPart {
       ...brokerFeatures(featureServices(context, metas.metadata.clusterId)),
       ...(remote && {
         tiering: (parts) => remote.tieringFor(parts),
-        remoteStorageTerms: () => remote.reportedTerms,
+        tieredStorageTerms: () => remote.reportedTerms,
       }),
     });
     context.onFailure(() => broker.stop());

@@ -39,7 +39,7 @@ import { TokenChecks } from "./login/token_checks.ts";
 import type { CurrentPlans } from "./plans/current_plans.ts";
 import { OwnClients } from "./own_clients.ts";
 import { NodeSchemaRegistry } from "./schema_registry.ts";
-import type { RemoteStorage, RemoteStorageParts } from "./remote_storage.ts";
+import type { TieredStorage, TieredStorageParts } from "./tiered_storage.ts";
 import type { Controller } from "../engine/controller/controller.ts";
 import type { MirrorService } from "../features/mirror/mirror_service.ts";
 import type { Uuid } from "../common/core/ids.ts";
@@ -64,10 +64,10 @@ export interface NodeOptions {
   /** The other brokers on this machine that share this node's HTTP port; none by default. */
   readonly neighbours?: Neighbours;
   /**
-   * Creates the remote storage component. Normally its module is imported dynamically; simulations pass this factory
+   * Creates the tiered storage component. Normally its module is imported dynamically; simulations pass this factory
    * because they cannot wait for an import.
    */
-  readonly remoteStorage?: (parts: Pick<RemoteStorageParts, "url" | "note">) => RemoteStorage;
+  readonly tieredStorage?: (parts: Pick<TieredStorageParts, "url" | "note">) => TieredStorage;
   /** The class that runs mirrors, which simulations pass for the same reason. */
   readonly mirrorService?: typeof MirrorService;
   /** A hook for simulations. It is called with the node's parts right before the node joins its cluster. */

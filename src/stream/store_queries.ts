@@ -178,8 +178,8 @@ function* withKey<T>(key: unknown, rows: Iterable<T>): Generator<[unknown, T]> {
   for (const row of rows) yield [key, row];
 }
 
-// Formats keys and values for the results of store queries, and finds the store keys that a user's query text may mean.
-// The text is JSON, so it can have several readings: 42 may stand for a number, a bigint, a decimal or a string.
+// Formats keys and values for the results of store queries, and finds the state store keys that a user's query text may
+// mean. The text is JSON, so it can have several readings: 42 may stand for a number, a bigint, a decimal or a string.
 
 /** How many readings of a text are looked up. A key with more of them is found by {@link searchedKeys}. */
 const MAX_READINGS = 256;
@@ -213,7 +213,7 @@ function isShownAs(text: string): (key: unknown) => boolean {
   return (key) => texts.includes(shownJson(key));
 }
 
-/** The usual reading of a text: as JSON, unless it is none or the store has text keys. */
+/** The usual reading of a text: as JSON, unless it is none or the state store has text keys. */
 function usualKey(text: string, keys: KeyCodec<unknown>): unknown {
   if (keys.isText) return text;
   try {
@@ -273,8 +273,8 @@ function readingsOf(text: string): unknown[] {
 }
 
 /**
- * The keys that `text` may stand for, the usual one first. If the store's serde accepts none, throws for a built-in
- * serde, and returns an empty list for a custom one.
+ * The keys that `text` may stand for, the usual one first. If the state store's serde accepts none, throws for a
+ * built-in serde, and returns an empty list for a custom one.
  */
 function keysOfText(text: string, { keys }: KeyedStore): unknown[] {
   if (keys.isText) return [text];

@@ -50,7 +50,7 @@ export const repositoryFlags = {
 
 type Options = ValuesOf<typeof repositoryFlags> & { readonly url: string };
 
-/** Returns the options without the configs of the store, for the connection to a cluster. */
+/** Returns the options without the configs of the object store, for the connection to a cluster. */
 export function clientOptions<T extends Options>(options: T): T {
   return { ...options, set: options.set.filter(([name]) => !STORE_CONFIG.test(name)) };
 }

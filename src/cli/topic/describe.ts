@@ -150,7 +150,7 @@ async function printTopic(
   if (isTerminal) await print(context, "\n");
 }
 
-/** Reports each cause of remote storage failures once. */
+/** Reports each cause of tiered storage failures once. */
 async function printFailures({ partitions }: TopicDescription, context: CliContext): Promise<void> {
   const failing = partitions.filter(({ remote }) => (remote?.failure ?? null) !== null);
   for (const [failure, of] of Map.groupBy(failing, ({ remote }) => remote!.failure!)) {

@@ -66,18 +66,18 @@ export interface ReplicaSize extends TopicPartition {
    */
   readonly storage: ReplicaStorage | null;
   /**
-   * The partition's state in remote storage. Only the leader of a partition with remote storage reports it; otherwise
+   * The partition's state in tiered storage. Only the leader of a partition with tiered storage reports it; otherwise
    * null.
    */
-  readonly remote: RemoteStorageState | null;
+  readonly remote: TieredStorageState | null;
 }
 
-/** The state of a partition in remote storage. */
-export interface RemoteStorageState {
+/** The state of a partition in tiered storage. */
+export interface TieredStorageState {
   readonly sizeBytes: number;
   /** The size of the closed local segments that are not uploaded yet. */
   readonly copyLagBytes: number;
-  /** The error of the last request to remote storage; null if that request succeeded. */
+  /** The error of the last request to tiered storage; null if that request succeeded. */
   readonly failure: string | null;
 }
 
@@ -246,7 +246,7 @@ type DescribedPartition = Decoded<
   typeof describeLogDirsApi.response
 >["results"][number]["topics"][number]["partitions"][number];
 
-function remoteOf(one: DescribedPartition): RemoteStorageState | null {
+function remoteOf(one: DescribedPartition): TieredStorageState | null {
   if (one.remoteSize < 0) return null;
   const failure = one.remoteFailure === "" ? null : one.remoteFailure;
   return { sizeBytes: one.remoteSize, copyLagBytes: one.remoteCopyLag, failure };

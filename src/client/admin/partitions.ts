@@ -5,7 +5,7 @@ import { mapSteps } from "../../common/core/work/steps.ts";
 import type { Cluster, PartitionMetadata } from "../cluster.ts";
 import { keyOf } from "../group/topic_partitions.ts";
 import { EARLIEST, EARLIEST_LOCAL, LATEST, reachableOffsets } from "../offsets.ts";
-import { describeLogDirs, type RemoteStorageState, type ReplicaSize } from "./cluster.ts";
+import { describeLogDirs, type ReplicaSize, type TieredStorageState } from "./cluster.ts";
 import { BrokerError } from "../errors.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
 
@@ -13,12 +13,12 @@ import { ErrorCode } from "../../common/protocol/error_codes.ts";
 export interface PartitionDescription extends PartitionMetadata {
   readonly startOffset: number | null;
   readonly endOffset: number | null;
-  /** The first offset that is on the disk; earlier ones are in remote storage. */
+  /** The first offset that is on the disk; earlier ones are in tiered storage. */
   readonly localStartOffset: number | null;
   /** The size of the partition on the leader's disk. */
   readonly sizeBytes: number | null;
-  /** The partition's state in remote storage; null if it is unknown or the topic has no remote storage. */
-  readonly remote: RemoteStorageState | null;
+  /** The partition's state in tiered storage; null if it is unknown or the topic has no tiered storage. */
+  readonly remote: TieredStorageState | null;
 }
 
 /**

@@ -396,7 +396,7 @@ export class Fetcher {
       return this.#moveToFollower(reading, response.preferredReadReplica);
     }
     if (reading.isAtFollower && response.divergingEpoch.endOffset >= 0) return this.#loseLeader(reading);
-    // Between two failed reads from remote storage, a broker responds with neither records nor an error.
+    // Between two failed reads from tiered storage, a broker responds with neither records nor an error.
     const hasRecords = response.records !== null && response.records.length > 0;
     if (hasRecords || !recordsIn(reading, response, this.#options).isWithheld) reading.onSuccess();
     const { epoch, endOffset } = response.divergingEpoch ?? { epoch: -1, endOffset: -1 };

@@ -43,7 +43,7 @@ export function resolveTopicConfig(
     const parsed = text === undefined ? undefined : parseValue(name, topicTable[name], text);
     values[name] = parsed?.ok ? parsed.value : brokerDefault(broker, name);
   }
-  // Disables remote storage for the topic if no remote storage is configured on the broker. Local retention then equals
+  // Disables tiered storage for the topic if no tiered storage is configured on the broker. Local retention then equals
   // the topic's retention.
   if (broker["remote.storage.url"] === null) values["remote.storage.enable"] = false;
   // `internal.segment.bytes` overrides `segment.bytes`. Kafka's own tests use it to create segments below the minimum

@@ -7,10 +7,10 @@ export class StoreError extends Error {
   readonly isMissing: boolean;
   /**
    * True if the cause is this node's own state, which passes by itself: the node is starting or stopping, was paused,
-   * or is no longer the leader. The store has not failed, so callers retry without a warning.
+   * or is no longer the leader. The object store has not failed, so callers retry without a warning.
    */
   readonly isLocal: boolean;
-  /** True if the store was unreachable or overloaded. A person needs to act only if that lasts. */
+  /** True if the object store was unreachable or overloaded. A person needs to act only if that lasts. */
   readonly isTransient: boolean;
 
   constructor(

@@ -1,6 +1,6 @@
 /**
  * Controller terms distinguish a cluster from a restored copy of that cluster. Both have the same cluster id and use
- * the same remote storage.
+ * the same tiered storage.
  *
  * Whenever a controller becomes active, it begins a new term with a random id. The metadata keeps the list of all
  * terms, which is called the cluster's history. After a restore, the copy and the original add different terms, so
@@ -20,7 +20,7 @@ export const MAX_TERMS = 1_000;
 const NUMBER_DIGITS = 5;
 const MAX_NUMBER = 16 ** NUMBER_DIGITS - 1;
 /**
- * A term id normally ends in random digits. It ends in these digits if the cluster was rebuilt from remote storage
+ * A term id normally ends in random digits. It ends in these digits if the cluster was rebuilt from tiered storage
  * during the term.
  */
 const RECOVERY = "0000000";
@@ -45,7 +45,7 @@ export function withNewTerm(terms: readonly string[], randomBytes: (length: numb
 }
 
 /**
- * Returns `terms` with one more term appended. The new term records that the cluster was rebuilt from remote storage.
+ * Returns `terms` with one more term appended. The new term records that the cluster was rebuilt from tiered storage.
  */
 export function withRecovery(terms: readonly string[]): string[] {
   return extended(terms, RECOVERY);

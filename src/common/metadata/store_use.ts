@@ -1,5 +1,5 @@
 /**
- * The cluster metadata about remote storage. The metadata log stores it as configs of the nonexistent broker -1. Kafka
+ * The cluster metadata about tiered storage. The metadata log stores it as configs of the nonexistent broker -1. Kafka
  * preserves such configs but ignores them, and clients cannot change them.
  */
 
@@ -18,7 +18,7 @@ export interface StoreUse {
   /** The leader epoch of the controller that added the last entry of `terms`; -1 if there is none. */
   readonly controllerEpoch: number;
   /**
-   * The ids of the brokers that have confirmed that they use this cluster's remote storage, by finding the cluster's
+   * The ids of the brokers that have confirmed that they use this cluster's tiered storage, by finding the cluster's
    * marker object there.
    */
   readonly brokers: readonly number[];
@@ -40,7 +40,7 @@ const parsed = memoized((configs: ReadonlyMap<string, string>): StoreUse => {
 });
 
 /**
- * Reads the remote storage metadata from `image`. Returns the same cached object as long as that metadata is unchanged.
+ * Reads the tiered storage metadata from `image`. Returns the same cached object as long as that metadata is unchanged.
  */
 export function storeUseOf(image: MetadataImage): StoreUse {
   return parsed(brokerConfigs(image, RESOURCE));

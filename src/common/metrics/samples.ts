@@ -123,7 +123,7 @@ export interface PartitionSample {
   readonly highWatermark: number;
   /** On the leader: whether a transaction has been open for longer than the allowed maximum. */
   readonly hasLateTransaction: boolean;
-  /** Whether an alert rule needs the series of this partition, for an old transaction or failing remote storage. */
+  /** Whether an alert rule needs the series of this partition, for an old transaction or failing tiered storage. */
   readonly isAlerting: boolean;
   readonly logEndOffset: number;
   readonly sizeBytes: number;

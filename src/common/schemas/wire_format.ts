@@ -42,8 +42,8 @@ export const TYPE_HEADERS = { key: "sluice-key-type", value: "sluice-value-type"
 
 /**
  * "doubles" is JSON whose large integers were JavaScript numbers, and so must not become bigints. "decimals" is JSON
- * with a Decimal that looks like a printed double, and so must not be rounded. The stores of stream applications save an
- * index into this list, so new types go at its end.
+ * with a Decimal that looks like a printed double, and so must not be rounded. The state stores of stream applications
+ * save an index into this list, so new types go at its end.
  */
 export const STATED_TYPES = ["text", "bytes", "json", "doubles", "decimals"] as const;
 export type StatedType = (typeof STATED_TYPES)[number];

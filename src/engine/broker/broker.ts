@@ -104,13 +104,13 @@ export interface BrokerOptions {
    */
   readonly checkConfigs?: BrokerContext["checkConfigs"];
   readonly nodeUsers?: BrokerContext["nodeUsers"];
-  /** Creates the component that moves segments to remote storage; omitted without remote storage. */
+  /** Creates the component that moves segments to tiered storage; omitted without tiered storage. */
   readonly tiering?: ((services: TieringServices) => Tiering) | undefined;
   /**
-   * For heartbeats: the ids that mark objects in remote storage, if this node has saved them but the metadata lacks
+   * For heartbeats: the ids that mark objects in tiered storage, if this node has saved them but the metadata lacks
    * them.
    */
-  readonly remoteStorageTerms?: LifecycleOptions["remoteStorageTerms"];
+  readonly tieredStorageTerms?: LifecycleOptions["tieredStorageTerms"];
   /** The schema registry, for topics that validate the schemas of their records. */
   readonly schemas: () => Promise<RegisteredSchemas>;
   readonly connections: BrokerContext["connections"];
@@ -703,7 +703,7 @@ export class Broker {
       disks: () => this.#disks(),
       // The controller's rebalancer needs the defaults that decide which records this broker retains.
       topicDefaults: () => decidingConfigs(config.topic()),
-      remoteStorageTerms: this.#options.remoteStorageTerms,
+      tieredStorageTerms: this.#options.tieredStorageTerms,
       unreachableBrokers: () => this.#replication.unreachable.ids,
       onReconnected: (sinceMs) => this.#context.channel.replaceIfSilent(sinceMs, patienceMsOf(config)),
       onRegistered: () => {

@@ -224,7 +224,7 @@ const MAX_WAIT_MS = 2_000;
 /**
  * Resolves when the heartbeats of the unfenced brokers show the metadata up to `offset`, after `MAX_WAIT_MS`, or when
  * this controller is no longer active. It does not wait for brokers that confirm changes only at their regular
- * heartbeat (Kafka, older releases), or that still lag after an earlier timeout.
+ * heartbeat (Kafka), or that still lag after an earlier timeout.
  */
 async function untilBrokersKnow(controller: ControllerContext, offset: number): Promise<void> {
   const { heartbeats, quorum, logger, platform: { timers } } = controller;

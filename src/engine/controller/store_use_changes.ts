@@ -13,7 +13,7 @@ import type { ControllerContext } from "./context.ts";
 type Report = Pick<BrokerHeartbeatRequest, "brokerId" | "storeTerms">;
 
 /**
- * Returns whether a heartbeat changes the metadata about remote storage. Always false without remote storage.
+ * Returns whether a heartbeat changes the metadata about tiered storage. Always false without tiered storage.
  *
  * That metadata has two lists: the brokers that use the storage, and the cluster's terms (see core/store_terms.ts).
  */
@@ -27,7 +27,7 @@ export function changesStoreUse(
 }
 
 /**
- * Returns the records that update the remote storage metadata after a broker's heartbeat.
+ * Returns the records that update the tiered storage metadata after a broker's heartbeat.
  *
  * At the first heartbeat that a new active controller receives, the records add a new term. A term is a random id that
  * distinguishes this cluster from its restored copies. It is written before any broker is unfenced, so every unfenced

@@ -64,11 +64,11 @@ export interface LogConfig {
   readonly keepsDeadLetters: boolean;
   /**
    * The tiered storage settings; null unless `remote.storage.enable` is set. With tiered storage, closed segments are
-   * copied to remote storage, and the other retention fields apply only to the local disk.
+   * copied to tiered storage, and the other retention fields apply only to the local disk.
    */
   readonly tier: TierConfig | null;
   /**
-   * True if the segments in remote storage are to be deleted: `remote.log.delete.on.disable` is set and
+   * True if the segments in tiered storage are to be deleted: `remote.log.delete.on.disable` is set and
    * `remote.storage.enable` is off.
    */
   readonly deletesStored: boolean;
@@ -76,7 +76,7 @@ export interface LogConfig {
   readonly fileDeleteDelayMs: number;
 }
 
-/** The settings that decide when segments are copied to remote storage, and how long they stay there. */
+/** The settings that decide when segments are copied to tiered storage, and how long they stay there. */
 export interface TierConfig {
   /** `retention.ms`: -1 keeps records for ever. */
   readonly retentionMs: number;
@@ -86,7 +86,7 @@ export interface TierConfig {
   readonly copyLagMs: number;
   /** `remote.copy.lag.bytes`: a closed segment is also copied when this many bytes were written after it. */
   readonly copyLagBytes: number;
-  /** `remote.log.copy.disable`: no more segments are copied; those in the store stay readable. */
+  /** `remote.log.copy.disable`: no more segments are copied; those in the object store stay readable. */
   readonly isCopyDisabled?: boolean;
 }
 

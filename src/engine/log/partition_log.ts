@@ -96,13 +96,13 @@ export class PartitionLog {
    */
   readsPastGaps = false;
   /**
-   * With tiered storage: the offset up to which segments are copied to remote storage. Retention may delete the local
+   * With tiered storage: the offset up to which segments are copied to tiered storage. Retention may delete the local
    * segments below it.
    */
   copiedTo = 0;
   /**
    * With tiered storage, retention calls this function instead of {@link expireTo}. The function deletes local segments
-   * only after checking that remote storage still has them.
+   * only after checking that tiered storage still has them.
    */
   expireTieredTo: ((offset: number) => void) | null = null;
   /**

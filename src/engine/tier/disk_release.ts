@@ -1,9 +1,10 @@
 /**
- * Deletes local segments that are also in remote storage. The partition leader runs it when they exceed the local
+ * Deletes local segments that are also in tiered storage. The partition leader runs it when they exceed the local
  * retention, or when they are corrupt on the local disk.
  *
  * The remote copy may have disappeared or changed since its upload, and the local segment would then be the only good
- * one. So the object must still have the version that the store has verified. Otherwise it is read back and verified.
+ * one. So the object must still have the version that the object store has verified. Otherwise it is read back and
+ * verified.
  */
 
 import { assert } from "../../common/core/assert.ts";
@@ -43,7 +44,7 @@ export class DiskRelease {
 
   /**
    * Raises the local log start offset toward `offset`. Stops at the first segment that is not confirmed to be in the
-   * store. Does nothing while an earlier call is running.
+   * object store. Does nothing while an earlier call is running.
    */
   async run(log: PartitionLog, inForce: readonly SegmentInForce[], offset: number): Promise<void> {
     if (this.#isRunning) return;
@@ -54,7 +55,7 @@ export class DiskRelease {
       this.#parts.warning.onSuccess();
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
-      // Retention may have deleted the records from the disk and the store during the check.
+      // Retention may have deleted the records from the disk and the object store during the check.
       if (error.isMissing && log.logStartOffset > this.#checkedFrom) return;
       this.#parts.warning.onFailure(error, { partition: log.name });
       if (!error.isLocal) this.failure = error.message;
@@ -93,7 +94,7 @@ export class DiskRelease {
     }
   }
 
-  /** Throws StoreError unless the store has every batch of `segment`, each with a valid checksum. */
+  /** Throws StoreError unless the object store has every batch of `segment`, each with a valid checksum. */
   async #confirm({ context }: PartitionLog, segment: SegmentInForce["segment"]): Promise<void> {
     const { store, partition } = this.#parts;
     const { baseOffset, id, sizeBytes, endOffset } = segment;

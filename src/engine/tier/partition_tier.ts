@@ -1,7 +1,7 @@
 /**
- * Manages one partition's segments in remote storage ("the store") while this broker is its leader.
+ * Manages one partition's segments in tiered storage ("the object store") while this broker is its leader.
  *
- * The broker calls `work` periodically. It lists the store, reconciles it with the local log, applies retention,
+ * The broker calls `work` periodically. It lists the object store, reconciles it with the local log, applies retention,
  * repairs incomplete segments and uploads closed ones. The class also serves reads and timestamp lookups below the
  * local log start offset, and tells the log which segments it may delete locally (`log.copiedTo`). On a read-only node
  * it only lists and reads. README.md explains the order of durable writes.
@@ -55,15 +55,15 @@ const SUMMARY_INTERVAL_MS = 5_000;
 /** How often a partition looks for new segments to upload while its removals are still running. */
 const UPLOAD_CHECK_MS = 5_000;
 
-/** The remote storage services and settings that all partitions of a broker share. */
+/** The tiered storage services and settings that all partitions of a broker share. */
 export interface TierContext {
   readonly store: ObjectStore;
   /** The same store as `store`, with caches in front. Consumer reads use it. */
   readonly cachedStore: ObjectStore;
   readonly permissions: StorePermissions;
-  /** Whether this node is read-only and serves the store of another cluster. */
+  /** Whether this node is read-only and serves the object store of another cluster. */
   readonly isFollowing: boolean;
-  /** Whether the store compresses or encrypts new segments. */
+  /** Whether the object store compresses or encrypts new segments. */
   readonly isEncoding: boolean;
   readonly times: TierTimes;
   readonly platform: Pick<Platform, "clock" | "timers" | "random" | "applyInThread">;
@@ -87,9 +87,9 @@ export interface TierOwner {
    */
   readonly doubt: () => Promise<void> | null;
   /**
-   * Whether remote storage was enabled while this broker was the leader. If true:
+   * Whether tiered storage was enabled while this broker was the leader. If true:
    * - The partition begins at the local log start offset.
-   * - Earlier records in remote storage are ignored.
+   * - Earlier records in tiered storage are ignored.
    * - Missing earlier offsets do not count as lost.
    */
   readonly isNew: boolean;
@@ -98,18 +98,18 @@ export interface TierOwner {
    * lost its disk.
    */
   readonly mayBeLost: boolean;
-  /** Called when a read from remote storage has finished or failed. */
+  /** Called when a read from tiered storage has finished or failed. */
   readonly onReadFinished: () => void;
   /**
-   * Called when the known state of the store turns out to be outdated. The next {@link PartitionTier.work} lists the
-   * store again.
+   * Called when the known state of the object store turns out to be outdated. The next {@link PartitionTier.work} lists
+   * the object store again.
    */
   readonly onStale: () => void;
 }
 
 export class PartitionTier {
   readonly reads: TieredReads;
-  /** Complete only once the store has been listed; see {@link whenLoaded}. */
+  /** Complete only once the object store has been listed; see {@link whenLoaded}. */
   readonly search: StoredSearch;
   /** The reason why the last task of this partition failed. Null if it succeeded. */
   #failure: string | null = null;
@@ -125,11 +125,11 @@ export class PartitionTier {
   readonly #release: DiskRelease;
   /**
    * The log end offset when this broker became the leader. It changes to Infinity after {@link #reconcile} has compared
-   * the log with remote storage.
+   * the log with tiered storage.
    */
   #endAtElection: number;
   /**
-   * Stored records below this offset are ignored. They are left over from before remote storage was turned off and on
+   * Stored records below this offset are ignored. They are left over from before tiered storage was turned off and on
    * again.
    */
   readonly #ignoredBelow: number;
@@ -142,8 +142,8 @@ export class PartitionTier {
   #isLoaded = false;
   #isEndUnknown: boolean;
   /**
-   * Whether the last listing of the store has been compared with the local log, and the differences have been resolved.
-   * Until then, no local segment is deleted.
+   * Whether the last listing of the object store has been compared with the local log, and the differences have been
+   * resolved. Until then, no local segment is deleted.
    */
   #isReconciled = false;
   #loading: Promise<void> | null = null;
@@ -215,7 +215,7 @@ export class PartitionTier {
       if (!this.#corruption.onFault(key, error)) return;
       this.#updateSegments();
     } else if (isCorrupt) this.#stored.suspects.add(key + part);
-    // Lists the store again, because another leader may have removed the object or stored another copy.
+    // Lists the object store again, because another leader may have removed the object or stored another copy.
     this.#onMissed();
   }
 
@@ -224,13 +224,13 @@ export class PartitionTier {
     this.#owner.onStale();
   }
 
-  /** True once the partition's objects in remote storage have been listed. */
+  /** True once the partition's objects in tiered storage have been listed. */
   get isLoaded(): boolean {
     return this.#isLoaded;
   }
 
   /**
-   * Whether remote storage has been compared with the local log, and the differences have been resolved. Before that,
+   * Whether tiered storage has been compared with the local log, and the differences have been resolved. Before that,
    * the log's `copiedTo` offset is unreliable.
    */
   get isReconciled(): boolean {
@@ -243,8 +243,8 @@ export class PartitionTier {
   }
 
   /**
-   * True if the local log is empty and the store may have later records. The partition's real end offset is then
-   * unknown, so nothing may be appended until the store has been listed.
+   * True if the local log is empty and the object store may have later records. The partition's real end offset is then
+   * unknown, so nothing may be appended until the object store has been listed.
    */
   get isEndUnknown(): boolean {
     return this.#isEndUnknown;
@@ -263,7 +263,7 @@ export class PartitionTier {
   }
 
   /**
-   * The partition's remote storage metrics: the size and number of segments, the upload lag, the last failure, and
+   * The partition's tiered storage metrics: the size and number of segments, the upload lag, the last failure, and
    * counters.
    */
   get sample() {
@@ -279,14 +279,14 @@ export class PartitionTier {
     };
   }
 
-  /** Why remote storage is failing for this partition; null if it is not. */
+  /** Why tiered storage is failing for this partition; null if it is not. */
   get failure(): string | null {
     return this.#failure ?? this.#describeCorruption() ?? this.#release.failure;
   }
 
   /**
-   * The start offset of the partition, counting both local and remote records. Until the store has been listed, this is
-   * the local log start offset.
+   * The start offset of the partition, counting both local and remote records. Until the object store has been listed,
+   * this is the local log start offset.
    */
   get startOffset(): number {
     const { logStartOffset } = this.#owner.log;
@@ -301,21 +301,21 @@ export class PartitionTier {
   }
 
   /**
-   * The offset ranges after the partition's start that are neither in the store nor on the disk. Reads of these offsets
-   * fail.
+   * The offset ranges after the partition's start that are neither in the object store nor on the disk. Reads of these
+   * offsets fail.
    */
   get #gaps(): OffsetRange[] {
     return gapsIn(this.#inForce, { from: this.startOffset, to: this.#owner.log.logStartOffset });
   }
 
   /**
-   * The offset ranges that are lost: they are neither in remote storage nor on the disk, and were not deleted on
-   * purpose. A lost range may lie before the first record in remote storage.
+   * The offset ranges that are lost: they are neither in tiered storage nor on the disk, and were not deleted on
+   * purpose. A lost range may lie before the first record in tiered storage.
    */
   get missing(): OffsetRange[] {
     const [first] = this.#inForce;
     // If Apache Kafka uploaded the first segment, earlier offsets do not count as lost. Kafka does not record deletions
-    // in remote storage, so deleted records cannot be told apart from lost records.
+    // in tiered storage, so deleted records cannot be told apart from lost records.
     const isUploadedByKafka = first !== undefined && fieldsOfId(first.segment.id) === null;
     if (!this.#isLoaded || isUploadedByKafka || this.#context.isFollowing) return this.#gaps;
     return gapsIn(this.#inForce, { from: this.#start, to: this.#owner.log.logStartOffset });
@@ -326,7 +326,7 @@ export class PartitionTier {
   }
 
   /**
-   * The end offset of the records in remote storage, as last seen by this leader; -1 if this leader has seen none.
+   * The end offset of the records in tiered storage, as last seen by this leader; -1 if this leader has seen none.
    * Removing all segments does not reset the value.
    */
   get endOffset(): number {
@@ -339,7 +339,7 @@ export class PartitionTier {
     return epochs.findLast(({ startOffset }) => startOffset <= offset)?.epoch ?? -1;
   }
 
-  /** Whether `offset` is before the local log and may be in remote storage. */
+  /** Whether `offset` is before the local log and may be in tiered storage. */
   mayHold(offset: number): boolean {
     return offset < this.#owner.log.logStartOffset && (!this.#isLoaded || offset >= this.startOffset);
   }
@@ -408,7 +408,10 @@ export class PartitionTier {
     await this.#summarize();
   }
 
-  /** Lists the store if that is due, and compares it with the log. Returns whether this broker may change the store. */
+  /**
+   * Lists the object store if that is due, and compares it with the log. Returns whether this broker may change the
+   * object store.
+   */
   async #catchUp(): Promise<boolean> {
     if (this.#isClosed) return false;
     const isDue = this.#schedule.isDue({ hasGaps: this.#gaps.length > 0 }) || this.#stored.isHistoryChanged;
@@ -425,7 +428,7 @@ export class PartitionTier {
         if (!this.#isClosed && this.#owner.isLeader()) await remove();
       });
     const { expired } = this.#stored;
-    // The first turn removes one segment. If the store refuses, only that segment is left without its manifest.
+    // The first turn removes one segment. If the object store refuses, only that segment is left without its manifest.
     for (let count = 1; expired.length > 0; count = SEGMENTS_PER_REMOVAL) {
       const keys = expired.splice(0, count);
       await inTurn(() => this.#stored.removeExpired(keys));
@@ -453,8 +456,8 @@ export class PartitionTier {
     this.reads.clear();
     this.#isLoaded = true;
     if (isFollowing) return this.#raiseLocalStart(this.#start);
-    // Ignores store errors, so that reads still work when this node cannot write to the store. The node's next task
-    // reports the write failure.
+    // Ignores store errors, so that reads still work when this node cannot write to the object store. The node's next
+    // task reports the write failure.
     if (this.#owner.isLeader()) await this.#whenReconciled().catch(ignoreStoreError);
   }
 
@@ -481,16 +484,16 @@ export class PartitionTier {
   }
 
   /**
-   * Confirms that this leader may write to the store. Then resolves the differences between the store and the local
-   * log, unless that is already done. Throws StoreError.
+   * Confirms that this leader may write to the object store. Then resolves the differences between the object store and
+   * the local log, unless that is already done. Throws StoreError.
    */
   async #whenReconciled(): Promise<void> {
     try {
       await this.#context.permissions.confirm();
     } catch (error) {
       if (error instanceof NotWriterError) {
-        // Another cluster has taken over the store and may remove any object. Before this leader writes again, it must
-        // compare the store with its log once more.
+        // Another cluster has taken over the object store and may remove any object. Before this leader writes again,
+        // it must compare the object store with its log once more.
         this.#isReconciled = false;
         this.#schedule.onInterrupted();
         this.#updateSegments();
@@ -506,7 +509,7 @@ export class PartitionTier {
       throw new StoreError(`this broker may no longer be the leader of ${this.#name}`, { isLocal: true });
     }
     await discardDiverging(this.#parts);
-    // Lowers the start offset in remote storage if it is beyond this leader's log end, which can happen after an
+    // Lowers the start offset in tiered storage if it is beyond this leader's log end, which can happen after an
     // unclean election. Otherwise new records would lie below the start offset and count as deleted.
     if (this.#stored.start > this.#endAtElection) await this.#stored.lowerStart(this.#endAtElection);
     this.#endAtElection = Infinity;
@@ -517,7 +520,7 @@ export class PartitionTier {
   }
 
   /**
-   * Throws if the last listing of remote storage may have missed the partition's oldest segments. New objects can
+   * Throws if the last listing of tiered storage may have missed the partition's oldest segments. New objects can
    * appear in listings with a delay. During that delay, a read must fail instead of reporting the records as deleted.
    */
   #requireWhole(): void {
@@ -614,7 +617,7 @@ export class PartitionTier {
   }
 
   /**
-   * Raises the partition's start offset and records it in the store, so that later leaders also use it. Throws
+   * Raises the partition's start offset and records it in the object store, so that later leaders also use it. Throws
    * StoreError.
    */
   async raiseStart(offset: number): Promise<void> {
@@ -624,8 +627,8 @@ export class PartitionTier {
   }
 
   /**
-   * Accepts the loss of the missing records. The decision is saved in the store, so that this leader and later leaders
-   * skip those offsets. Throws StoreError.
+   * Accepts the loss of the missing records. The decision is saved in the object store, so that this leader and later
+   * leaders skip those offsets. Throws StoreError.
    */
   async acceptLoss(): Promise<void> {
     if (this.missing.length === 0) return;
@@ -647,7 +650,7 @@ export class PartitionTier {
     }
   }
 
-  /** Reads verified batches from remote storage, starting at `offset`, to repair the local log. Throws StoreError. */
+  /** Reads verified batches from tiered storage, starting at `offset`, to repair the local log. Throws StoreError. */
   async batchesFrom(offset: number): Promise<Uint8Array> {
     const { bytes } = await this.#loader.load(offset, undefined);
     const cursor = new BatchCursor(bytes);
@@ -655,7 +658,7 @@ export class PartitionTier {
     return bytes.subarray(0, 0);
   }
 
-  /** Stops this tier's work. Called when the broker stops or is no longer the leader, or remote storage is disabled. */
+  /** Stops this tier's work. Called when the broker stops or is no longer the leader, or tiered storage is disabled. */
   close(): void {
     this.#isClosed = true;
     this.#owner.log.expireTieredTo = null;

@@ -1,4 +1,4 @@
-/** Chooses the next closed segment of a leader's log, and uploads it to remote storage when it is due. */
+/** Chooses the next closed segment of a leader's log, and uploads it to tiered storage when it is due. */
 
 import { assert } from "../../common/core/assert.ts";
 import { concatenate } from "../../common/core/bytes/bytes.ts";
@@ -90,7 +90,7 @@ export async function copyNextSegment(log: PartitionLog, parts: CopierParts): Pr
       { isTransient: true },
     );
   };
-  // The store, too, refuses a write while this broker is in doubt.
+  // The object store, too, refuses a write while this broker is in doubt.
   const put: ObjectStore["put"] = (key, content) =>
     store.put(key, content).catch(async (error) => {
       if (!isLocalError(error) || parts.doubt() === null || !await isWanted()) throw error;
@@ -127,7 +127,7 @@ interface SegmentCopy extends LocalSegment {
   readonly partition: TieredPartition;
   /** Creates the segment's id from the CRC of its last batch. */
   readonly newId: (lastCrc: number) => Uuid;
-  /** Whether the store may compress or encrypt the segment. */
+  /** Whether the object store may compress or encrypt the segment. */
   readonly isEncoded: boolean;
   readonly brokerId: NodeId;
   /**
@@ -274,8 +274,8 @@ const NO_RANGES: IndexRanges = {
 // Reads a local segment for its upload, and verifies the very bytes that are uploaded.
 //
 // A scan checks the headers of the batches, and derives the CRC-32C of the whole file from their CRC fields. The bytes
-// that the store reads must then have that checksum. So the serving thread hashes no records, and a bit that flips
-// after the scan is noticed too.
+// that the object store reads must then have that checksum. So the serving thread hashes no records, and a bit that
+// flips after the scan is noticed too.
 
 interface LocalSegment {
   readonly log: PartitionLog;

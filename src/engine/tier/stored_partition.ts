@@ -1,4 +1,4 @@
-/** Reads a topic's partitions from remote storage alone, without their local logs. */
+/** Reads a topic's partitions from tiered storage alone, without their local logs. */
 
 import type { OffsetRange } from "../log/offset_range.ts";
 import type { Uuid } from "../../common/core/ids.ts";
@@ -38,7 +38,7 @@ export interface StoredPartition extends Manifests {
   /** The offset below which records were deleted on purpose, according to the `.log-start` marker objects. */
   readonly deletedTo: number;
   readonly startOffset: number;
-  /** The highest end offset (exclusive) that this partition has had in remote storage, as far as is known. */
+  /** The highest end offset (exclusive) that this partition has had in tiered storage, as far as is known. */
   readonly endOffset: number;
 }
 

@@ -1,5 +1,5 @@
 /**
- * Computes the retention limit of a partition with remote storage, counting remote and local segments together. The
+ * Computes the retention limit of a partition with tiered storage, counting remote and local segments together. The
  * caller deletes the records. `log.copiedTo` is the offset up to which the local log has been uploaded.
  */
 
@@ -48,10 +48,10 @@ export async function retainedFrom(
   return { offset: job?.offset ?? offset, limit, held: job && { ...job, limit } };
 }
 
-/** The partition's segments: those in the store, then those that are only on the disk. */
+/** The partition's segments: those in the object store, then those that are only on the disk. */
 function* segmentsOf(log: PartitionLog, stored: readonly SegmentInForce[]) {
   for (const part of stored) {
-    // Skips a remote segment that lies after a gap in remote storage. The gap begins at `copiedTo`. All records after
+    // Skips a remote segment that lies after a gap in tiered storage. The gap begins at `copiedTo`. All records after
     // that offset are still on the local disk, and the next loop counts them.
     if (part.from > log.copiedTo) continue;
     const newest = part.segment.maxTimestampMs;

@@ -1,5 +1,5 @@
 /**
- * Time limits for operations on remote storage. If an upload exceeds its limit, other nodes may remove its incomplete
+ * Time limits for operations on tiered storage. If an upload exceeds its limit, other nodes may remove its incomplete
  * objects.
  */
 
@@ -11,7 +11,7 @@ export interface TierTimes {
    */
   readonly copyMs: number;
   /**
-   * The interval at which a leader searches remote storage for objects that belong to no segment. It removes an object
+   * The interval at which a leader searches tiered storage for objects that belong to no segment. It removes an object
    * that two searches have found.
    *
    * The objects of a running upload must not be removed. So the interval must exceed `copyMs` plus the time

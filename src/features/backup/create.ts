@@ -116,7 +116,7 @@ async function missedBy(
   });
 }
 
-/** With `keepMs`, a run that the store refuses is repeated once, after the expired points have been removed. */
+/** With `keepMs`, a run that the object store refuses is repeated once, after the expired points have been removed. */
 export async function createPoint(
   cluster: Cluster,
   repository: Repository,
@@ -191,7 +191,7 @@ async function runOnce(
       patterns,
       omitted: hasHiddenUsers ? [...excluded, "users"] : excluded,
       excludedTopics: [...excludedTopics, ...copier.incomplete],
-      // The next run checks again, because a damaged partition may be among those that this one could not copy.
+      // The next run checks again, because a corrupt partition may be among those that this one could not copy.
       upkeep: failures.length > 0 && copier.broken.size > 0 ? { ...upkeep, checkedMs: 0 } : upkeep,
       ...settings,
       topics: copier.saved(cut),

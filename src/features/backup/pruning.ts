@@ -144,7 +144,7 @@ class Pruning {
     return sum(unneeded.map(({ sizeBytes }) => sizeBytes));
   }
 
-  /** Returns the markers of the runs that are still working. All times are those of the store. */
+  /** Returns the markers of the runs that are still working. All times are those of the object store. */
   async #cancelAbandoned(
     markers: readonly Marker[],
     objects: readonly StoredObject[],

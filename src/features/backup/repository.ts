@@ -205,7 +205,10 @@ export class Repository {
     return point;
   }
 
-  /** Like {@link readPoint}, but returns an error that concerns only this object. Throws if the store has an outage. */
+  /**
+   * Like {@link readPoint}, but returns an error that concerns only this object. Throws if the object store has an
+   * outage.
+   */
   tryPoint(name: PointName): Promise<Point | StoreError> {
     return this.readPoint(name).catch((error) => {
       if (error instanceof StoreError && !error.isTransient) return error;
@@ -298,7 +301,10 @@ export class Repository {
     });
   }
 
-  /** Reads the store's clock from an object beside `marker`. Returns null if the store takes none, as a full disk may. */
+  /**
+   * Reads the object store's clock from an object beside `marker`. Returns null if the object store takes none, as a
+   * full disk may.
+   */
   async timeNow(marker: Marker): Promise<number | null> {
     const key = `${markerKey(marker)}-0`;
     try {

@@ -1,4 +1,4 @@
-/** Builds the remote storage settings from a node's configs. */
+/** Builds the tiered storage settings from a node's configs. */
 
 import type { BrokerConfig } from "../../common/config/broker_config.ts";
 import { UsageError } from "../../common/core/errors.ts";

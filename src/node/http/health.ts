@@ -54,7 +54,7 @@ export class NodeHealth implements HealthSource {
         replicas(notable, nameOf),
         records(serving, notable, nameOf),
         partitions(notable, nameOf),
-        ...remoteStorage(notable, nameOf),
+        ...tieredStorage(notable, nameOf),
         ...mirrors(serving),
       ]),
       this.#quorum(),
@@ -234,8 +234,8 @@ function writeProblem({ state, role, isLeader, hasEnoughInSync, tier }: Partitio
   return isLeader && !hasEnoughInSync ? "has too few in-sync replicas for acks=all" : null;
 }
 
-/** Checks remote storage, if this broker leads a tiered partition. The node stays ready, because it serves its disks. */
-function remoteStorage(notable: readonly Partition[], nameOf: NameOf): HealthCheck[] {
+/** Checks tiered storage, if this broker leads a tiered partition. The node stays ready, because it serves its disks. */
+function tieredStorage(notable: readonly Partition[], nameOf: NameOf): HealthCheck[] {
   const tiered = notable.filter(({ tier }) => tier !== null);
   if (tiered.length === 0) return [];
   const problems = tiered.filter(({ tier }) => tier!.failure !== null)

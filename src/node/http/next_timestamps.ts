@@ -20,7 +20,7 @@ const READS_PER_SCRAPE = 100;
 const READS_AT_ONCE = 8;
 /** A timestamp is forgotten if nobody has asked for it for this many milliseconds. */
 const UNUSED_TIMESTAMP_MS = 120_000;
-/** A read that has failed, as during an outage of remote storage, is repeated after this many milliseconds. */
+/** A read that has failed, as during an outage of tiered storage, is repeated after this many milliseconds. */
 const RETRY_MS = 15_000;
 
 interface LagSources {

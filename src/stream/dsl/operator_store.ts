@@ -15,8 +15,8 @@ interface Stored {
 }
 
 /**
- * Creates the state store of an operator. The `store` option sets the store's name. The default name is derived from
- * the stream's label and the operator's `kind`.
+ * Creates the state store of an operator. The `store` option sets the state store's name. The default name is derived
+ * from the stream's label and the operator's `kind`.
  */
 export function storeFor(
   made: Pick<Parts, "application" | "label" | "keySerde" | "valueSerde" | "readKeys">,

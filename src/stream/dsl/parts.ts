@@ -93,7 +93,7 @@ export interface SerdeOptions<K, V> {
 
 export interface StoreOptions<K, V> extends SerdeOptions<K, V> {
   /**
-   * The store's name. The store's changelog topic is named `APPLICATION-NAME-changelog`.
+   * The state store's name. The state store's changelog topic is named `APPLICATION-NAME-changelog`.
    *
    * The default name consists of the stream's first topic and the operator's name, plus a number if the operator is
    * used more than once. Adding an operator to the application can change the numbers of later stores. A store whose

@@ -57,8 +57,8 @@ export interface VersionedStateStore<K, V> extends Pick<StateStore<K, V>, "put" 
 export interface WindowStateStore<K, V> {
   get(key: K, timeMs: number): V | null;
   /**
-   * Stores a row; a null value removes it. If `timeMs` is older than the store's retention, the record that is being
-   * processed is reported as a late record.
+   * Stores a row; a null value removes it. If `timeMs` is older than the state store's retention, the record that is
+   * being processed is reported as a late record.
    */
   put(key: K, timeMs: number, value: V | null): void;
   delete(key: K, timeMs: number): void;
@@ -80,7 +80,7 @@ export interface VersionedStoreOf<K, V> extends StoreOf<K, V> {
 }
 
 export interface WindowStoreOf<K, V> extends StoreOf<K, V> {
-  /** How long rows are kept, measured back from the latest timestamp in the store. */
+  /** How long rows are kept, measured back from the latest timestamp in the state store. */
   readonly retention: Duration;
 }
 
@@ -175,7 +175,7 @@ export function roleOfStores(stores: DeclaredStores): Role {
   return all.length === 0 ? "pass" : all.some(({ isTimed }) => isTimed) ? "foldInTime" : "fold";
 }
 
-/** The stores of each application, keyed by the options object that declared them. */
+/** The state stores of each application, keyed by the options object that declared them. */
 const declaredBy = new WeakMap<Application, Map<object, DeclaredStores[string]>>();
 
 export function storesOf({ application, label }: Parts, stores: ProcessorStores): DeclaredStores {

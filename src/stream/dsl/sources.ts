@@ -140,8 +140,8 @@ export function table(topic: string, options: SourceOptions = {}): KTable<unknow
     isTable: true,
   });
   const { store, history } = options;
-  // The store encodes its rows with a serde's `inner` serde, if there is one. In that case the bytes in the store may
-  // differ from the bytes in the topic.
+  // The state store encodes its rows with a serde's `inner` serde, if there is one. In that case the bytes in the state
+  // store may differ from the bytes in the topic.
   const hasSameBytes = made.keySerde.inner === undefined && made.valueSerde.inner === undefined;
   return new KTable(tableOf(made, {
     ...(store === undefined ? {} : { store }),

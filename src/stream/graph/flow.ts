@@ -187,12 +187,12 @@ export function keyGroupsOf(topology: Topology): KeyGroup[] {
 
 /**
  * Returns a rank for each changelog; lower ranks go first. A store that remembers having passed a result on has a
- * higher rank than the stores that got it. After a crash between the two, the result then comes again.
+ * higher rank than the state stores that got it. After a crash between the two, the result then comes again.
  */
 export function changelogRanks({ subtopologies }: Topology): ReadonlyMap<string, number> {
   return new Map(subtopologies.flatMap(({ nodes, stores }) => {
     const after = new Map(nodes.map((node) => [node, nodesFrom(node.children)]));
-    // An operator may list the store of an earlier one only to read it, as `suppress` does.
+    // An operator may list the state store of an earlier one only to read it, as `suppress` does.
     const filled = new Map(nodes.map((node) => {
       const earlier = nodes.filter((one) => after.get(one)!.includes(node)).flatMap(changedStores);
       return [node, changedStores(node).filter((store) => !earlier.includes(store))];

@@ -74,7 +74,7 @@ export interface Node {
   readonly sink?: TopicName;
   /** The key and value serdes of the operator's topic. */
   readonly serdes?: Serdes;
-  /** The stores that the operator uses. Operators that share a store are in the same subtopology. */
+  /** The state stores that the operator uses. Operators that share a store are in the same subtopology. */
   readonly stores: StoreSpec[];
   /** Those of `stores` that belong to another table, and that the operator only reads. */
   readonly reads?: readonly StoreSpec[];

@@ -1,6 +1,7 @@
 /**
- * Describes the stores of an application, so that the stores of two application versions can be compared. Saved state
- * is matched to a store by name alone, so a new version could otherwise load the wrong state or lose its state.
+ * Describes the state stores of an application, so that the state stores of two application versions can be compared.
+ * Saved state is matched to a store by name alone, so a new version could otherwise load the wrong state or lose its
+ * state.
  *
  * At startup, `storeChanges` compares the saved description with the current one. Its conflicts prevent the start
  * unless the user accepts them; its notes are warnings.
@@ -19,7 +20,7 @@ import { topicOf, type Topology } from "./topology.ts";
 
 export interface KnownStore {
   readonly name: string;
-  /** The store's changelog topic. */
+  /** The state store's changelog topic. */
   readonly topic: string;
   readonly layout: string;
   /** The formats of its keys and values, and when its windows close. Each is absent if it is not known. */
@@ -29,13 +30,16 @@ export interface KnownStore {
   /** How long it keeps rows or their history. Absent if for ever, or if it is not known. */
   readonly keptMs?: number | undefined;
   /**
-   * A hash of the operators and topics before and after the store. It tells apart the stores of operators with the same
-   * default name. Absent from earlier releases.
+   * A hash of the operators and topics before and after the state store. It tells apart the state stores of operators
+   * with the same default name. Absent from earlier releases.
    */
   readonly route?: string;
-  /** The sorted names of the topics that feed the store. Absent if an earlier release of Sluice recorded the store. */
+  /**
+   * The sorted names of the topics that feed the state store. Absent if an earlier release of Sluice recorded the state
+   * store.
+   */
   readonly inputs?: readonly string[];
-  /** Those that feed the first operator with the store. It serves to compare with releases that lack `inputs`. */
+  /** Those that feed the first operator with the state store. It serves to compare with releases that lack `inputs`. */
   readonly sources?: readonly string[];
   /**
    * The shapes in which the application reads those topics, as `{ "values of a": "json" }`. Absent from earlier
@@ -48,8 +52,8 @@ export interface KnownStore {
   readonly repartitions?: readonly string[];
   readonly placements?: readonly Placement[];
   /**
-   * The store's generated name without its numeric suffix. The suffix depends on the order of the operators. Null if
-   * the application named the store.
+   * The state store's generated name without its numeric suffix. The suffix depends on the order of the operators. Null
+   * if the application named the state store.
    */
   readonly family: string | null;
   /** Whether a newly added store gets its initial rows from the table's source topic. */
@@ -129,7 +133,7 @@ export function knownStores({ applicationId, subtopologies, families }: Topology
 }
 
 export interface StoreChanges {
-  /** Descriptions of the store changes that would lose state or misread it. */
+  /** Descriptions of the state store changes that would lose state or misread it. */
   readonly conflicts: readonly string[];
   /**
    * Descriptions of the changes that need only a warning: added stores, removed stores, changed sources,
@@ -176,7 +180,7 @@ function operatorNotes(
   ];
 }
 
-/** Returns a store's default name without its number; null if the application has named the store. */
+/** Returns a store's default name without its number; null if the application has named the state store. */
 function defaultNameOf({ name, family }: KnownStore): string | null {
   return family === null ? null : family + name.slice(family.length).replace(/^-\d+/, "");
 }
@@ -204,9 +208,9 @@ function mayHaveOtherOperator(
 }
 
 /**
- * Compares the stores of the previous version with the current ones. `kept` lists the changelogs that still exist from
- * any earlier version of the application. `isUnread` tells whether the application has yet to read its first record of
- * a topic; stores of such topics come and go without a loss.
+ * Compares the state stores of the previous version with the current ones. `kept` lists the changelogs that still exist
+ * from any earlier version of the application. `isUnread` tells whether the application has yet to read its first
+ * record of a topic; stores of such topics come and go without a loss.
  */
 export function storeChanges(
   former: readonly KnownStore[],
@@ -273,7 +277,7 @@ export function storeChanges(
       : [];
   });
   conflicts.push(...misfits);
-  // Reports a conflict if one store was removed and another was added, because the store was most likely renamed.
+  // Reports a conflict if one store was removed and another was added, because the state store was most likely renamed.
   // A table can be filled again from its topic, but not through `toTable`, whose store names no operator.
   const isRenamed = removed.some(({ isFilled, inputs = [] }) =>
     added.some((one) => !isFilled || (one.operators?.length === 0 && isSameList(inputs, one.inputs ?? [])))
@@ -287,7 +291,7 @@ export function storeChanges(
 // version of an application finds it only if it sends the key to the same partition.
 
 export interface Placement {
-  /** A topic from which records reach the store without passing another one. */
+  /** A topic from which records reach the state store without passing another one. */
   readonly topic: string;
   /** Who chooses the partitions: the producers of a source, Sluice's hash, or the application's partitioner. */
   readonly by: "producers" | "hash" | "partitioner";

@@ -64,14 +64,14 @@ export interface RepartitionTopic {
 export interface StoreDescription {
   readonly name: string;
   readonly changelog: Changelog;
-  /** The specification from which each task opens the store. */
+  /** The specification from which each task opens the state store. */
   readonly spec: StoreSpec;
 }
 
 export interface Changelog {
   /** The topic name, in the form `APPLICATION-STORE-changelog`. */
   readonly topic: string;
-  /** How long the store keeps a row, in milliseconds of stream time; null for a store whose rows never expire. */
+  /** How long the state store keeps a row, in milliseconds of stream time; null for a store whose rows never expire. */
   readonly retentionMs: number | null;
   /** How long records must stay uncompacted (`min.compaction.lag.ms`), for a store that keeps earlier values. */
   readonly historyMs?: number;

@@ -118,7 +118,7 @@ function streamOptionsOf(flags: ApplicationOptions, config: StreamConfig): Parti
 
 /**
  * Opens the directory of the state stores. Throws if the user chose a directory that cannot be used. If the default
- * directory cannot be used, warns and returns null; the stores then stay in memory.
+ * directory cannot be used, warns and returns null; the state stores then stay in memory.
  */
 function openStateDirectory(
   { applicationId }: Topology,

@@ -50,7 +50,7 @@ export interface StreamOptions {
   readonly heartbeatIntervalMs: number;
   /** `metadata.max.age.ms`: how often to look for partitions that were added, in milliseconds. */
   readonly metadataMaxAgeMs: number;
-  /** The directory of the stores; null keeps them in memory. The caller closes it. */
+  /** The directory of the state stores; null keeps them in memory. The caller closes it. */
   readonly directory: StateDirectory | null;
   /** `state.cleanup.delay.ms`: how long the files of a task stay after it has moved. */
   readonly cleanupDelayMs: number;
@@ -64,7 +64,7 @@ export interface StreamOptions {
   readonly stateBytes: number;
   /** The name under which the instance serves queries of its stores; null when it serves none. */
   readonly instanceName: string | null;
-  /** `num.standby.replicas`: the number of standby replicas of the stores of each task. */
+  /** `num.standby.replicas`: the number of standby replicas of the state stores of each task. */
   readonly standbyReplicas: number;
   /** Called when the instance starts or finishes restoring stores, or recovering from an error. */
   readonly onState?: (state: "restoring" | "running" | "recovering") => void;

@@ -143,7 +143,7 @@ export interface StandbyPlan {
 }
 
 export interface StandbyAssignorOptions extends TaskAssignorOptions {
-  /** The number of standby replicas of the stores of each task. */
+  /** The number of standby replicas of the state stores of each task. */
   readonly replicas: number;
   readonly lags: () => Lags;
   readonly onPlan: (plan: StandbyPlan) => void;

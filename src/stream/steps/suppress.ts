@@ -84,7 +84,7 @@ export const suppressedView = ({ store }: SuppressState, of: View): View => ({
       const row = held.fetch(key, 0, Infinity)[0];
       if (row === undefined) return look(key);
       const seen = row.value[2]!;
-      // The timestamp is -1, because the store does not keep the time of the last emitted value.
+      // The timestamp is -1, because the state store does not keep the time of the last emitted value.
       return seen === null ? null : { value: seen, timestamp: -1 };
     };
   },

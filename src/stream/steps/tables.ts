@@ -121,8 +121,8 @@ export const deriving =
       if (isStateful && state.sendsPrevious && rows === null) throw new UsageError(TRANSFORMED_AGAIN);
       if (state.sendsPrevious && isFilter && value === null && previous === null) return;
       rows?.put(key, value, timestamp);
-      // If this step has a store, it clears the `isLate` flag. The store is not versioned, so even an out-of-order
-      // change becomes the current value.
+      // If this step has a store, it clears the `isLate` flag. The state store is not versioned, so even an
+      // out-of-order change becomes the current value.
       const isLate = rows === null && change.isLate === true;
       if (rows !== null && change.isLate) throw new UsageError(OLDER_ROW_KEPT);
       next(key, changeOf(value, previous, isLate), timestamp, headers);

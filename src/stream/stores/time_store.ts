@@ -1,6 +1,6 @@
 /**
  * A store whose rows have a key and a time. The time is a window's start, a session's end, or the timestamp of a record
- * that waits for a join. If the store has a retention, rows expire when a row with a sufficiently later time is
+ * that waits for a join. If the state store has a retention, rows expire when a row with a sufficiently later time is
  * written.
  */
 
@@ -21,7 +21,7 @@ import {
 import type { Rows } from "./rows/rows.ts";
 import type { Store, StoreParts, StoreSpec } from "./store.ts";
 
-/** The layout of the stores of a join of streams. */
+/** The layout of the state stores of a join of streams. */
 export const JOINED_RECORDS = "records of a join";
 
 export interface TimeStoreOptions {
@@ -72,8 +72,8 @@ export class TimeStore<K, V> implements Store {
   /** A time index of the rows, sorted by `time`, then by `second`, then by key. Its entries have no values. */
   readonly #times: Rows;
   /**
-   * The saved counters of the store. `observedMs` is the largest row time seen so far, capped by the task's limit on
-   * stream time, and `firstMs` is a lower bound for all row times.
+   * The saved counters of the state store. `observedMs` is the largest row time seen so far, capped by the task's limit
+   * on stream time, and `firstMs` is a lower bound for all row times.
    */
   readonly #totals: { observedMs: number; firstMs: number; count: number; bytes: number };
 
@@ -161,7 +161,7 @@ export class TimeStore<K, V> implements Store {
     return first !== undefined;
   }
 
-  /** Sets a row, or removes it if `value` is null. Returns false if the row is too old for the store. */
+  /** Sets a row, or removes it if `value` is null. Returns false if the row is too old for the state store. */
   put(key: K, row: NewRow<V>): boolean {
     const { time, second = 0, value, timestamp, keyType } = row;
     this.#advance(time, "put");
@@ -223,11 +223,11 @@ export class TimeStore<K, V> implements Store {
   }
 
   /**
-   * The earliest time that a row in the store can still have.
+   * The earliest time that a row in the state store can still have.
    *
    * As in Kafka Streams, expired sessions are deleted in batches that each cover at least one minute. So a session may
-   * stay in the store for a while after it has expired. Such a session accepts no more records, but its final result
-   * can still be emitted.
+   * stay in the state store for a while after it has expired. Such a session accepts no more records, but its final
+   * result can still be emitted.
    */
   get #firstStoredMs(): number {
     const { retentionMs, secondBytes } = this.#options;
@@ -260,8 +260,8 @@ export class TimeStore<K, V> implements Store {
   }
 
   /**
-   * Sets `firstMs` to the time of the earliest row. The store uses this time to skip the search for closed or expired
-   * rows when there cannot be any.
+   * Sets `firstMs` to the time of the earliest row. The state store uses this time to skip the search for closed or
+   * expired rows when there cannot be any.
    */
   #findFirst(): void {
     const [first] = this.#times.range(idOfNumber(this.#totals.firstMs), null);
@@ -300,8 +300,9 @@ export class TimeStore<K, V> implements Store {
   }
 
   /**
-   * Advances the store's observed time to `time`, and removes the rows that have expired. With "put", the removals go
-   * to the changelog. The brokers cannot expire rows themselves, because their clock is not the stream time.
+   * Advances the state store's observed time to `time`, and removes the rows that have expired. With "put", the
+   * removals go to the changelog. The brokers cannot expire rows themselves, because their clock is not the stream
+   * time.
    */
   #advance(time: number, how: "put" | "set"): void {
     const totals = this.#totals;

@@ -18,7 +18,7 @@ import type { Rows } from "./rows/rows.ts";
 import type { Store, StoreParts, StoreSpec } from "./store.ts";
 
 export interface VersionedOptions extends Omit<KeyValueOptions, "source"> {
-  /** How long earlier values are kept, in milliseconds before the latest timestamp in the store. */
+  /** How long earlier values are kept, in milliseconds before the latest timestamp in the state store. */
   readonly historyMs: number;
 }
 

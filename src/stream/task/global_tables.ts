@@ -12,7 +12,9 @@ export class GlobalTables {
   readonly #byTopic: ReadonlyMap<string, readonly GlobalTable[]>;
   readonly #byName = new Map<string, GlobalRows>();
 
-  /** The stores of the global tables. They have no changelogs, because their topics are read again at each start. */
+  /**
+   * The state stores of the global tables. They have no changelogs, because their topics are read again at each start.
+   */
   readonly state: TaskState;
 
   constructor(
@@ -54,8 +56,8 @@ export class GlobalTables {
 }
 
 /**
- * Deserializes a record with the topic's serdes and puts it into the store. Used when the store's format differs from
- * the topic's format.
+ * Deserializes a record with the topic's serdes and puts it into the state store. Used when the state store's format
+ * differs from the topic's format.
  */
 async function translate(
   table: GlobalTable,

@@ -56,7 +56,7 @@ export class Journal {
 
   rollBack({ undoCount, effectCount, numbers }: Savepoint): void {
     const depth = this.#depth - 1;
-    // The journal is closed meanwhile, because the stores would otherwise note the undoing as new changes.
+    // The journal is closed meanwhile, because the state stores would otherwise note the undoing as new changes.
     this.#depth = 0;
     for (const undo of this.#undos.splice(undoCount).reverse()) undo();
     numbers.forEach((number, index) => this.#watched[index]![0][this.#watched[index]![1]] = number);

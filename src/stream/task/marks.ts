@@ -16,7 +16,7 @@ const MAX_TEXT_LENGTH = 4_096;
  */
 const KEY = new Uint8Array([0xff, ...encodeUtf8("sluice.marks")]);
 
-/** Returns the store that a mark belongs to, which is the part of the mark's name before the last dot. */
+/** Returns the state store that a mark belongs to, which is the part of the mark's name before the last dot. */
 const storeOf = (name: string) => name.slice(0, Math.max(0, name.lastIndexOf(".")));
 
 function textOf(marks: Iterable<readonly [string, Mark]>): string {
@@ -51,7 +51,7 @@ export class Marks {
    * these timestamps, because the changelog may hold older values.
    */
   readonly #committed = new Set<string>();
-  /** For each store, the text of the saved timestamps (marks) that were last written to the store's changelog. */
+  /** For each store, the text of the saved timestamps (marks) that were last written to the state store's changelog. */
   readonly #logged = new Map<string, string>();
 
   constructor(stores: ReadonlySet<string>) {
@@ -103,7 +103,7 @@ export class Marks {
     return [KEY, encodeUtf8(this.#logged.get(store) ?? "{}")];
   }
 
-  /** For each store name, the saved timestamps (marks) that are in the store's changelog, as JSON text. */
+  /** For each store name, the saved timestamps (marks) that are in the state store's changelog, as JSON text. */
   get logged(): Readonly<Record<string, string>> {
     return Object.fromEntries(this.#logged);
   }
@@ -124,7 +124,7 @@ export class Marks {
 
   /**
    * Loads the task's saved timestamps (marks) from a changelog record. Returns false if the record is an ordinary row
-   * of the store instead.
+   * of the state store instead.
    */
   restore(store: string, key: Uint8Array, value: Uint8Array | null): boolean {
     if (key.length !== KEY.length || key.some((byte, index) => byte !== KEY[index])) return false;

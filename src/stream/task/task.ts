@@ -46,8 +46,8 @@ export class Task {
   }
 
   /**
-   * Compiles the task's steps. Call it after the stores are restored, because processors may use the stores at once. If
-   * the caller omits this call, the steps are compiled when the first record arrives.
+   * Compiles the task's steps. Call it after the state stores are restored, because processors may use the state stores
+   * at once. If the caller omits this call, the steps are compiled when the first record arrives.
    */
   start(): void {
     this.#steps.make();

@@ -56,7 +56,7 @@ export class TaskState {
   readonly journal: Journal = new Journal();
   readonly marks: Marks;
   readonly isTimeHeld: boolean;
-  /** Called when a row of a store changes, to write the change to the store's changelog topic. */
+  /** Called when a row of a store changes, to write the change to the state store's changelog topic. */
   onChange: OnChange = () => {};
   /** Returns the time of the task's clock. */
   wallMs: () => number = () => 0;
@@ -146,7 +146,7 @@ export class TaskState {
     return { totals: this.#totals, marks: this.marks.logged };
   }
 
-  /** Frees the memory of the stores. */
+  /** Frees the memory of the state stores. */
   close(): void {
     for (const rows of this.#rows.values()) rows.close();
   }

@@ -9,7 +9,7 @@
  * We decided against the library @hono/zod-openapi 1.6, after trying it on the route that creates topics. It would save
  * about 200 of the 600 lines here and in openapi.ts, but it has these problems:
  * - It adds 400 kB to the executable.
- * - Loading it takes 47 ms of processor time, compared with 4 ms for this code.
+ * - Loading it takes 47 ms of CPU time, compared with 4 ms for this code.
  * - It rounds 64-bit integers.
  * - It rejects other spellings of a field, such as `num_partitions`.
  * - Its error messages omit the value and the allowed range.

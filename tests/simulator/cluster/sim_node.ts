@@ -10,7 +10,7 @@ import { parsePartitionDirectoryName } from "../../../src/engine/log/files/file_
 import { type MetadataImage, topicConfigs } from "../../../src/common/metadata/image.ts";
 import { MirrorService } from "../../../src/features/mirror/mirror_service.ts";
 import { Node, type NodeOptions, type WatchedParts } from "../../../src/node/node.ts";
-import { RemoteStorage } from "../../../src/node/remote_storage.ts";
+import { TieredStorage } from "../../../src/node/tiered_storage.ts";
 import { type Disk, DiskError } from "../../../src/common/platform/disk.ts";
 import type { Address } from "../../../src/common/platform/network/network.ts";
 import { quorumVoters } from "../../../src/engine/quorum/raft_config.ts";
@@ -29,7 +29,7 @@ export type NodeState = "down" | "starting" | "up" | "stopping";
 export interface SimNodeOptions {
   readonly plan: NodePlan;
   readonly newConfig: () => BrokerConfig;
-  /** The store for closed segments; null or absent for none. */
+  /** The object store for closed segments; null or absent for none. */
   readonly bucket?: Bucket | null;
 }
 
@@ -162,10 +162,10 @@ export class SimNode {
     if (!hasMetadata(disk, directory)) await formatDirectory(disk, directory);
   }
 
-  #storage(life: Life): Pick<NodeOptions, "remoteStorage"> {
+  #storage(life: Life): Pick<NodeOptions, "tieredStorage"> {
     const store = this.#bucket?.clientOf(life);
     if (store === undefined) return {};
-    return { remoteStorage: (parts) => new RemoteStorage({ ...parts, store, times: TIMES }) };
+    return { tieredStorage: (parts) => new TieredStorage({ ...parts, store, times: TIMES }) };
   }
 
   #onParts(parts: WatchedParts, life: Life): void {

@@ -1,4 +1,4 @@
-/** `sluice cluster recover --from URL`: makes a data directory from the remote storage of a lost cluster. */
+/** `sluice cluster recover --from URL`: makes a data directory from the tiered storage of a lost cluster. */
 
 import { brokerTable, definitionIn } from "../../../common/config/table.ts";
 import { sum } from "../../../common/core/collections/lists.ts";
@@ -43,8 +43,8 @@ export async function rebuildCluster(
   const nodeId = asNodeId(options.nodeId ?? Math.min(...former, former.length === 0 ? 1 : Infinity));
   const groups = await fillNewDirectory(context, directory, async () => {
     const groups = await writeDirectory(storedSnapshot(cluster), platform, { directory, nodeId });
-    // Saves the URL of the remote storage in the data directory, so that the node can detect a mistyped URL in its
-    // config. With a wrong URL, the node would otherwise start with empty remote storage.
+    // Saves the URL of the tiered storage in the data directory, so that the node can detect a mistyped URL in its
+    // config. With a wrong URL, the node would otherwise start with empty tiered storage.
     if (await hasObject(store, CLUSTERS + cluster.clusterId)) {
       await new StoreNote(platform.disk, directory).write(from);
     }
@@ -137,7 +137,7 @@ function describeFound(cluster: StoredCluster, groups: RestoredGroups): string {
 }
 
 /**
- * Describes the lost data: everything that was never uploaded to remote storage, such as the records after the last
+ * Describes the lost data: everything that was never uploaded to tiered storage, such as the records after the last
  * closed segment.
  */
 function describeLost(cluster: StoredCluster, groups: RestoredGroups): string {

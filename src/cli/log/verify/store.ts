@@ -1,4 +1,4 @@
-/** Verifies a cluster's remote storage. */
+/** Verifies a cluster's tiered storage. */
 
 import { UsageError } from "../../../common/core/errors.ts";
 import { planStore, verifyStore } from "../../../engine/tier/inspect/verify_store.ts";

@@ -1,4 +1,4 @@
-/** Access to a cluster's remote storage, for commands that read the storage directly and not through the brokers. */
+/** Access to a cluster's tiered storage, for commands that read the storage directly and not through the brokers. */
 
 import { storeSettings } from "../../../features/tier_recovery/store_settings.ts";
 import type { ObjectStore } from "../../../engine/tier/store/object_store.ts";
@@ -18,7 +18,7 @@ export const storeFlags = {
   })),
 };
 
-/** Opens the store at `s3://BUCKET/PREFIX` or `file:///DIRECTORY`. Throws `UsageError` for other URLs. */
+/** Opens the object store at `s3://BUCKET/PREFIX` or `file:///DIRECTORY`. Throws `UsageError` for other URLs. */
 export async function openStoreAt(
   url: string,
   { config: file, set }: ValuesOf<typeof storeFlags>,

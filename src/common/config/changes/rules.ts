@@ -106,7 +106,7 @@ export function countsOfHosts(value: ConfigValue): string | null {
   return isValid ? null : "expected HOST:COUNT for each address, separated by commas";
 }
 
-/** Validates the URL of remote storage: an S3 bucket with an optional prefix, or a local directory. */
+/** Validates the URL of tiered storage: an S3 bucket with an optional prefix, or a local directory. */
 export function storageUrl(value: ConfigValue): string | null {
   const isKnown = value === null ||
     /^(s3:\/\/[a-z0-9][a-z0-9.-]{1,61}[a-z0-9](\/[\w.\/-]*)?|file:\/\/\/[^?#]+)$/.test(String(value));

@@ -1,10 +1,10 @@
-/** The constraints between a topic's configs for remote storage (KIP-405, KIP-950), with Kafka's error messages. */
+/** The constraints between a topic's configs for tiered storage (KIP-405, KIP-950), with Kafka's error messages. */
 
 import { type TopicConfig, topicTable } from "../table.ts";
 import { parseValue } from "../values.ts";
 
 /**
- * Whether a topic's settings ask for remote storage. The result does not depend on whether this node has remote
+ * Whether a topic's settings ask for tiered storage. The result does not depend on whether this node has tiered
  * storage.
  */
 export function asksForTiering(settings: ReadonlyMap<string, string | null> | null): boolean {
@@ -14,7 +14,7 @@ export function asksForTiering(settings: ReadonlyMap<string, string | null> | nu
 }
 
 /**
- * Validates a topic's remote storage configs. Returns the error message, or null. `before` is the topic's previous
+ * Validates a topic's tiered storage configs. Returns the error message, or null. `before` is the topic's previous
  * config; null for a new topic.
  */
 export function tieringProblem(topic: TopicConfig, before: TopicConfig | null): string | null {
@@ -33,7 +33,7 @@ export function tieringProblem(topic: TopicConfig, before: TopicConfig | null): 
 }
 
 /** The error message for `remote.storage.enable` on a node without `remote.storage.url`. */
-export const NO_REMOTE_STORAGE =
+export const NO_TIERED_STORAGE =
   "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage. " +
   "Set remote.storage.url on all nodes first.";
 
@@ -58,7 +58,7 @@ function localRetentionProblem(topic: TopicConfig, unit: Unit): string | null {
 }
 
 /**
- * Checks that the copy lag (the delay before a segment is copied to remote storage) does not exceed local retention. A
+ * Checks that the copy lag (the delay before a segment is copied to tiered storage) does not exceed local retention. A
  * segment stays on the local disk until it is copied, so a longer lag would violate local retention.
  */
 function copyLagProblem(topic: TopicConfig, unit: Unit): string | null {
@@ -69,7 +69,7 @@ function copyLagProblem(topic: TopicConfig, unit: Unit): string | null {
   return `Invalid value ${value} for configuration ${name}: Value must not exceed ${local} (effective value: ${most})`;
 }
 
-/** If copying to remote storage is disabled, local retention must equal the topic's total retention. */
+/** If copying to tiered storage is disabled, local retention must equal the topic's total retention. */
 function copyDisabledProblem(topic: TopicConfig, unit: Unit): string | null {
   const [local, total] = [`local.retention.${unit}`, `retention.${unit}`] as const;
   if (!topic["remote.log.copy.disable"] || topic[local] === -2 || topic[local] === topic[total]) return null;

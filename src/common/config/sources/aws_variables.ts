@@ -1,4 +1,4 @@
-/** Maps the environment variables of the AWS tools to the configs of remote storage. */
+/** Maps the environment variables of the AWS tools to the configs of tiered storage. */
 
 import type { BrokerConfigName } from "../table.ts";
 

@@ -198,7 +198,7 @@ class Layers {
   }
 
   /**
-   * Adds the configs from the AWS environment variables if remote storage is on S3, or if mirrors may use them.
+   * Adds the configs from the AWS environment variables if tiered storage is on S3, or if mirrors may use them.
    * Configs that are already set are kept.
    */
   addAwsVariables(environment: NonNullable<ConfigSources["environment"]>): void {
@@ -214,9 +214,9 @@ class Layers {
 
   /**
    * Reports a problem if Kafka's switch for tiered storage is on but `remote.storage.url` is missing. The node must not
-   * silently run without remote storage.
+   * silently run without tiered storage.
    */
-  checkRemoteStorage(): void {
+  checkTieredStorage(): void {
     const name = "remote.log.storage.system.enable";
     if (this.settings.get(name)?.text !== "true" || this.settings.has("remote.storage.url")) return;
     this.problems.push(
@@ -299,7 +299,7 @@ export async function loadConfig(sources: ConfigSources = {}): Promise<LoadedCon
   layers.checkUnknown();
   layers.settleNodeId();
   if (sources.environment !== undefined) layers.addAwsVariables(environment);
-  layers.checkRemoteStorage();
+  layers.checkTieredStorage();
   layers.mustBeValid();
   const properties = javaProperties(environment);
   const jaas = readFile && readJaasFile(properties, layers.config(), readFile);

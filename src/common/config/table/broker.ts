@@ -11,7 +11,7 @@ import { networkConfigs } from "./access/network.ts";
 import { nodeConfigs } from "./node.ts";
 import { operationsConfigs } from "./operations.ts";
 import { quorumConfigs } from "./quorum.ts";
-import { remoteStorageConfigs } from "./storage/remote_storage.ts";
+import { tieredStorageConfigs } from "./storage/tiered_storage.ts";
 import { replicationConfigs } from "./storage/replication.ts";
 import { saslConfigs } from "./access/sasl.ts";
 import { schemaRegistryConfigs } from "./schema_registry.ts";
@@ -38,7 +38,7 @@ export const brokerAreas = {
   "SASL": saslConfigs,
   "Streams groups": streamsGroupConfigs,
   "Share groups": shareGroupConfigs,
-  "Tiered storage": remoteStorageConfigs,
+  "Tiered storage": tieredStorageConfigs,
 } as const;
 
 export const brokerTable = {
@@ -57,7 +57,7 @@ export const brokerTable = {
   ...saslConfigs,
   ...streamsGroupConfigs,
   ...shareGroupConfigs,
-  ...remoteStorageConfigs,
+  ...tieredStorageConfigs,
 } as const;
 
 /** The name of a broker or controller config. */

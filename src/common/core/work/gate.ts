@@ -1,7 +1,7 @@
 /**
  * A notification between asynchronous tasks: callers of `wait` are suspended until another task calls `open`.
  *
- * The gate has no open state: an `open` without waiters is not remembered.
+ * A gate has no open state: an `open` without waiters is not remembered.
  */
 
 interface Timers {
@@ -16,7 +16,7 @@ export class Gate {
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
-  /** Like {@link wait}, but opens the gate itself after `timeoutMs`, for all waiters. */
+  /** Like {@link wait}, but calls {@link open} itself after `timeoutMs`, for all waiters. */
   waitAtMost(timers: Timers, timeoutMs: number): Promise<void> {
     const timer = timers.after(timeoutMs, () => this.open());
     this.#waiting.push(() => timer.cancel());

@@ -1,5 +1,5 @@
 /**
- * OffsetFetch (9): reads the committed positions of groups. KIP-447 (requireStable), KIP-709 (batched),
+ * OffsetFetch (9): reads the committed offsets of groups. KIP-447 (requireStable), KIP-709 (batched),
  * KIP-848.
  */
 

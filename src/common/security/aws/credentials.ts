@@ -31,7 +31,7 @@ const SOURCE_TIMEOUT_MS = 30_000;
 interface FinderParts extends Pick<Platform, "disk" | "clock" | "timers"> {
   readonly aws: AwsProviders;
   readonly logger: Pick<Logger, "warn"> | null;
-  /** The purpose of the credentials, for error messages; remote storage by default. */
+  /** The purpose of the credentials, for error messages; tiered storage by default. */
   readonly purpose?: string;
 }
 
@@ -62,7 +62,7 @@ export class CredentialFinder {
     return await this.#cached.credentials.get();
   }
 
-  /** Called when the store reports expired credentials. Returns whether a retry may get different ones. */
+  /** Called when the object store reports expired credentials. Returns whether a retry may get different ones. */
   renew(): boolean {
     this.#cached?.credentials.forget();
     return this.#sources.given === null;

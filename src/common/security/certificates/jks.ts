@@ -22,7 +22,7 @@ export function isJks(bytes: Uint8Array): boolean {
 
 /**
  * Reads the keys and certificates of a JKS store. Without any password, the keys are skipped. Throws {@link UsageError}
- * if a password is wrong or the store is corrupt.
+ * if a password is wrong or the key store is corrupt.
  */
 export function readJks(bytes: Uint8Array, passwords: StorePasswords): StoreContent {
   const body = bytes.subarray(0, bytes.length - DIGEST_BYTES);

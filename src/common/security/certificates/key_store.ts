@@ -27,7 +27,7 @@ export interface StoreContent {
 /** The passwords of a store. */
 export interface StorePasswords {
   readonly store: string | null;
-  /** The password of the private key. If null, the store's password is used. If omitted, JKS keys are skipped. */
+  /** The password of the private key. If null, the key store's password is used. If omitted, JKS keys are skipped. */
   readonly key?: string | null;
 }
 

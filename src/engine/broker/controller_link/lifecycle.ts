@@ -70,10 +70,10 @@ export interface LifecycleOptions extends Registrant, Pick<Platform, "clock" | "
   /**
    * Returns the `storeTerms` field of a heartbeat. If this option is omitted, the field is null.
    *
-   * Objects in remote storage are marked with an id, called a controller term. The field lists the terms that this node
+   * Objects in tiered storage are marked with an id, called a controller term. The field lists the terms that this node
    * has saved locally and that are missing from the metadata.
    */
-  readonly remoteStorageTerms?: (() => BrokerHeartbeatRequest["storeTerms"]) | undefined;
+  readonly tieredStorageTerms?: (() => BrokerHeartbeatRequest["storeTerms"]) | undefined;
   /** Returns the leaders that this broker cannot connect to. */
   readonly unreachableBrokers?: () => readonly NodeId[];
   /** Called when a heartbeat has got a response after others have had none since `silentSinceMs`. */
@@ -356,7 +356,7 @@ export class BrokerLifecycle {
         disks: this.#mustReportLoads ? this.#options.disks?.() ?? null : null,
         topicDefaults: this.#options.topicDefaults?.() ?? null,
         confirmsChanges: true,
-        storeTerms: this.#options.remoteStorageTerms?.() ?? null,
+        storeTerms: this.#options.tieredStorageTerms?.() ?? null,
       }, timeouts);
       if (this.#silentSinceMs !== null) this.#options.onReconnected?.(this.#silentSinceMs);
       this.#silentSinceMs = null;

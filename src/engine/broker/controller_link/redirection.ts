@@ -3,7 +3,7 @@
  * have been replaced, but its clients would keep using it and its outdated metadata.
  *
  * The broker cannot tell that case from being the last survivor, which must keep serving. So it does not refuse any
- * work. It closes its clients' connections from time to time, and for a moment answers no lookups. A client then asks
+ * work. It closes its clients' connections from time to time, and for a moment serves no lookups. A client then asks
  * another broker, and learns of a higher leader epoch if there is one. Otherwise it returns.
  */
 

@@ -1,5 +1,5 @@
 /**
- * Reads one partition for a Fetch or a share group, from the local log or from remote storage, after checking the
+ * Reads one partition for a Fetch or a share group, from the local log or from tiered storage, after checking the
  * client's epochs and offset. A follower's first read also updates its replication progress.
  */
 
@@ -75,11 +75,11 @@ export interface PartitionRead {
     | null;
   /** The broker to read from instead (KIP-392); -1 for none. */
   readonly preferredReadReplica: number;
-  /** Whether the requested records are only in remote storage. They may still be loading. */
+  /** Whether the requested records are only in tiered storage. They may still be loading. */
   readonly isStored: boolean;
   /** Null when there is nothing to return. */
   readonly records: RecordsSource | null;
-  /** Set if the error comes from remote storage, and not from the disk. */
+  /** Set if the error comes from tiered storage, and not from the disk. */
   readonly isRemoteFailure?: true;
   /** How far the log is compacted. Only a follower that reads compacted records is told. */
   readonly compaction?: BatchSource["bounds"];
@@ -173,7 +173,7 @@ function divergence(
 }
 
 /**
- * Returns whether the fetch offset must be read from remote storage. Always false for followers, which read only the
+ * Returns whether the fetch offset must be read from tiered storage. Always false for followers, which read only the
  * local log.
  */
 function isStored(
@@ -185,7 +185,7 @@ function isStored(
 }
 
 /**
- * Serves a fetch from remote storage without waiting. Returns null if the fetch offset is on the local disk.
+ * Serves a fetch from tiered storage without waiting. Returns null if the fetch offset is on the local disk.
  *
  * If the records are still loading, the result is empty. The fetch request then waits, as it would for new records.
  */
@@ -274,7 +274,7 @@ function finish(
   if (read.kind === "storage-error" || read.kind === "corrupt-message") {
     return refusedRead(ErrorCode.KAFKA_STORAGE_ERROR, partition);
   }
-  // The local records may have been deleted during the read. If remote storage has them, the result is empty instead of
+  // The local records may have been deleted during the read. If tiered storage has them, the result is empty instead of
   // an error.
   if (read.kind !== "records" && isStored(partition, wanted, reader)) return describe(partition, reader);
   if (read.kind !== "records") return refusedRead(outOfRange(partition, wanted), partition);

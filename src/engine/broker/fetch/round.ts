@@ -36,10 +36,10 @@ export interface Round {
   readonly bytes: number;
   /**
    * Whether the response must be sent at once: it has an error, a diverging log, a preferred read replica, records from
-   * remote storage, or a new high watermark for a follower that serves consumers.
+   * tiered storage, or a new high watermark for a follower that serves consumers.
    */
   readonly urgent: boolean;
-  /** Whether records are still being loaded from remote storage. */
+  /** Whether records are still being loaded from tiered storage. */
   readonly isComing: boolean;
   /** Whether the response has reached its size limits, so that waiting for more records would not help. */
   readonly isFull: boolean;

@@ -82,7 +82,7 @@ export class WaitingFetches {
   readonly readers = new FetchPlace();
   /** The read_committed consumers, which wait for the last stable offset to move. */
   readonly committedReaders = new FetchPlace();
-  /** The consumers that wait for a read from remote storage, because their records are not in the local log. */
+  /** The consumers that wait for a read from tiered storage, because their records are not in the local log. */
   readonly storedReaders = new FetchPlace();
   /** Followers that wait for the log to grow. */
   readonly replicas = new FetchPlace();
@@ -149,7 +149,7 @@ export class WaitingFetches {
     this.committedReaders.onMoved();
   }
 
-  /** Wakes the consumers that wait for remote storage, because records have arrived or the read has failed. */
+  /** Wakes the consumers that wait for tiered storage, because records have arrived or the read has failed. */
   onStored(): void {
     this.storedReaders.finish();
     this.#tellListeners();

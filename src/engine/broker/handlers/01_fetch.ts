@@ -145,7 +145,7 @@ function respondOrWait(broker: BrokerContext, fetch: Fetch, round: Round): Fetch
 }
 
 /**
- * Returns how long the fetch may wait. As in Kafka, a wait for remote storage uses `remote.fetch.max.wait.ms` instead
+ * Returns how long the fetch may wait. As in Kafka, a wait for tiered storage uses `remote.fetch.max.wait.ms` instead
  * of the request's value.
  */
 function maxWaitMs({ config }: BrokerContext, { request }: Fetch, { isComing }: Round): number {

@@ -2,10 +2,10 @@
  * ListOffsets (2): looks up offsets by timestamp. Negative timestamps have special meanings:
  * - -1: the latest offset; with read_committed (v2+), the last stable offset
  * - -2: the earliest offset
- * - -3: the record with the largest timestamp, in remote storage too (KIP-734, v7+)
+ * - -3: the record with the largest timestamp, in tiered storage too (KIP-734, v7+)
  * - -4: the earliest offset on the local disk (KIP-405, v8+)
- * - -5: the latest offset in remote storage (KIP-1005, v9+)
- * - -6: the earliest offset that is not in remote storage yet (KIP-1023, v11+)
+ * - -5: the latest offset in tiered storage (KIP-1005, v9+)
+ * - -6: the earliest offset that is not in tiered storage yet (KIP-1023, v11+)
  *
  * For a follower, the earliest offset is the local start offset, because followers copy only the local log.
  */
@@ -57,7 +57,7 @@ const specialSince: ReadonlyMap<Long, number> = new Map([
 const onlyLocal: ReadonlySet<Long> = new Set([LATEST, EARLIEST_LOCAL]);
 
 type Position = Required<Pick<PartitionResponse, "timestamp" | "offset" | "leaderEpoch">>;
-/** A search that waits for its turn in remote storage. It is wrapped, so that the next partitions do not wait for it. */
+/** A search that waits for its turn in tiered storage. It is wrapped, so that the next partitions do not wait for it. */
 type Scheduled = { readonly scheduled: Promise<PartitionResponse> };
 const NOT_FOUND: Position = { timestamp: -1, offset: -1, leaderEpoch: -1 };
 
@@ -232,7 +232,7 @@ async function search(partition: Partition, timestamp: Long, searcher: Searcher)
     : local;
 }
 
-/** Searches the local log first, so that a segment that leaves the disk meanwhile is found in remote storage. */
+/** Searches the local log first, so that a segment that leaves the disk meanwhile is found in tiered storage. */
 async function searchLatest({ log, tier }: Partition, searcher: Searcher): Promise<TimestampSearch> {
   const local = await offsetOfMaxTimestamp(log);
   return tier === null || typeof local === "string" ? local : await tier.search.latest(local, searcher);
@@ -245,7 +245,7 @@ function startOf({ log, tier }: Partition, offset: number): Position {
 }
 
 /**
- * Runs the lookup `look` once the partition's remote storage state is loaded. Returns an error code if remote storage
+ * Runs the lookup `look` once the partition's tiered storage state is loaded. Returns an error code if tiered storage
  * times out.
  */
 async function lookUpInStore(

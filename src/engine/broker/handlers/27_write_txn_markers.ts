@@ -124,7 +124,7 @@ async function writeOne(
   const batch = txnMarkerBatch({ ...ended, timestamp: broker.platform.clock.wallMs() });
   const result = partition.appendMarker(batch, { transactionVersion });
   if (result.error !== null) return appendErrorCode[result.error];
-  // The producer got its answer when the decision was stored, and does not wait for this marker.
+  // The producer got its response when the decision was stored, and does not wait for this marker.
   partition.onAcknowledged(result.lastOffset + 1);
   const replicated = partition.replicated(result.lastOffset + 1);
   if (replicated === true) return ErrorCode.NONE;

@@ -197,7 +197,7 @@ function describeFuture(partitionIndex: number, { log, offsetLag }: FutureReplic
 }
 
 /**
- * Returns the remote storage fields of a partition. They are empty on a follower, because only the leader knows them.
+ * Returns the tiered storage fields of a partition. They are empty on a follower, because only the leader knows them.
  */
 function remoteOf({ tier }: Partition) {
   if (tier === null) return {};

@@ -305,7 +305,7 @@ export class BrokerMetrics {
 
   /**
    * Whether a local replica knows which records exist from `offset` on. A follower that is out of sync has an old end
-   * offset. A replica of a tiered topic knows only its local log, unless it leads and has reached remote storage.
+   * offset. A replica of a tiered topic knows only its local log, unless it leads and has reached tiered storage.
    */
   knowsOffsets(
     { reportedStartOffset, log, tier, state: { leader, isr } }: Partition,

@@ -126,7 +126,7 @@ export function admissionOf(
   const rules = schemaRulesOf(config);
   const rechecks = [
     checkTransaction,
-    ...config["remote.storage.enable"] ? [checkRemoteStorage] : [],
+    ...config["remote.storage.enable"] ? [checkTieredStorage] : [],
     checkInSync,
     checkDiskSpace,
   ];
@@ -190,7 +190,7 @@ function checkTransaction(offer: Offer): Verdict {
   return null;
 }
 
-function checkRemoteStorage({ broker, partition: { tier, topic } }: Offer): Verdict {
+function checkTieredStorage({ broker, partition: { tier, topic } }: Offer): Verdict {
   if (tier === null) return null;
   if (broker.config.get("remote.storage.read.only")) {
     const message = `"${topic}" is read-only: this node serves it from the remote storage of another cluster`;

@@ -1,6 +1,6 @@
 /**
  * Finds copies of a replica's missing batches on the other replicas, or decides that the batches are lost. Only the
- * leader declares a loss, after every replica has responded and remote storage was checked, or after an operator has
+ * leader declares a loss, after every replica has responded and tiered storage was checked, or after an operator has
  * accepted the loss. Followers adopt the leader's decision.
  */
 
@@ -39,7 +39,7 @@ export function holdersOf(others: Pick<OtherReplicas, "of">, partition: Partitio
 }
 
 /**
- * Searches the other replicas and remote storage for a copy of the first offsets of `range`. `response` is the reply
+ * Searches the other replicas and tiered storage for a copy of the first offsets of `range`. `response` is the reply
  * of the replica that has the copy.
  */
 export async function findCopy(
@@ -99,8 +99,8 @@ export async function findRestored(
 }
 
 /**
- * Looks in remote storage for a copy of the missing offset range. If the whole local segment is missing, nothing is
- * downloaded, because consumers can read that segment directly from remote storage.
+ * Looks in tiered storage for a copy of the missing offset range. If the whole local segment is missing, nothing is
+ * downloaded, because consumers can read that segment directly from tiered storage.
  */
 async function fromStore(partition: Partition, range: OffsetRange): Promise<RepairBatches> {
   const { log, tier } = partition;
@@ -123,7 +123,7 @@ async function fromStore(partition: Partition, range: OffsetRange): Promise<Repa
     if (held.kind === "gap") return noRecords(held.to, STORE);
     if (held.kind === "placeholder") return { kind: "lost", to: held.to };
   } catch (error) {
-    // Ignores errors of remote storage. The remote storage code already reports a corrupt object, and the next repair
+    // Ignores errors of tiered storage. The tiered storage code already reports a corrupt object, and the next repair
     // attempt reads the object again.
     if (!(error instanceof StoreError)) throw error;
   }

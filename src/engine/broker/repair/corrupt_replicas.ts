@@ -289,8 +289,8 @@ export class CorruptReplicas {
 }
 
 /**
- * Uses remote storage in place of a missing local segment. Finds the last missing segment that has a remote copy, and
- * drops the local log up to the end of that segment. Consumers then read those offsets from remote storage.
+ * Uses tiered storage in place of a missing local segment. Finds the last missing segment that has a remote copy, and
+ * drops the local log up to the end of that segment. Consumers then read those offsets from tiered storage.
  */
 function dropUpToTieredSegment(log: PartitionLog): void {
   const last = log.segments.list.findLast((segment) =>
@@ -309,7 +309,7 @@ function missingRecords({ integrity, isShort, logEndOffset }: PartitionLog): Mis
 
 /**
  * Returns the missing offset ranges of a replica, for metrics and reports. A leader also includes the ranges that
- * remote storage has lost.
+ * tiered storage has lost.
  */
 export function reportedMissing({ log, tier }: Partition): MissingRecords[] {
   const local = missingRecords(log);

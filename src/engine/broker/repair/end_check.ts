@@ -84,8 +84,8 @@ async function copyEnds(
 
 /**
  * Deletes the records that the other replicas have deleted since the backup of this replica was made. Only a restored
- * replica adopts their log start offset: any other leader may hold the last replica of those records. With remote
- * storage, the store knows the start of the log.
+ * replica adopts their log start offset: any other leader may hold the last replica of those records. With tiered
+ * storage, the object store knows the start of the log.
  */
 async function takeStart(partition: Partition, responses: readonly ReplicaResponse[]): Promise<void> {
   const { log, role } = partition;

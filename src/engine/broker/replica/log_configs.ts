@@ -45,7 +45,7 @@ function translate(topic: TopicConfig): LogConfig {
 }
 
 /**
- * Converts a topic's retention configs. With remote storage, `local.retention.*` limits the local log; the value -2
+ * Converts a topic's retention configs. With tiered storage, `local.retention.*` limits the local log; the value -2
  * means the same limit as `retention.*`.
  */
 function retentionOf(

@@ -43,7 +43,7 @@ export class Partition {
   readonly index: number;
   #log: PartitionLog;
   readonly traffic = new Traffic();
-  /** The partition's remote storage; null without remote storage, and on followers. */
+  /** The partition's tiered storage; null without tiered storage, and on followers. */
   tier: PartitionTier | null = null;
   /** The fetch requests that wait for this partition. */
   readonly fetches = new WaitingFetches();
@@ -148,7 +148,7 @@ export class Partition {
     return this.#state.leaderEpoch;
   }
 
-  /** The first offset that consumers can read, including remote storage. */
+  /** The first offset that consumers can read, including tiered storage. */
   get startOffset(): number {
     return this.tier?.startOffset ?? this.log.logStartOffset;
   }
@@ -361,7 +361,7 @@ export class Partition {
   }
 
   /**
-   * Returns what a request for the end of the log must wait for, if anything. With a single replica, Kafka's clients
+   * Returns what a request for the end of the log must wait for, if anything. With a single replica, Kafka clients
    * expect that end to include each record that was acknowledged, also with `acks=1`.
    */
   untilAcknowledgedIsFlushed(): Promise<boolean> | null {
@@ -569,7 +569,7 @@ export class Partition {
 
   /** On a follower: updates the high watermark from the leader. It never moves back. */
   onLeaderHighWatermark(offset: number): void {
-    // A successor that serves fetches has finished copying, or is of a release that does not copy.
+    // A successor that serves fetches has finished copying, or is a Kafka broker, which does not copy.
     this.role.endHandover();
     const next = Math.min(offset, this.log.logEndOffset);
     if (next <= this.log.highWatermark) return;

@@ -3,7 +3,7 @@
  * replica. So the leader records its log start offset in the metadata, and every later leader deletes those records
  * before it serves any. Followers take the start of their leader.
  *
- * Nothing is recorded for a partition with a single replica, or for a tiered one, whose start offset is in remote
+ * Nothing is recorded for a partition with a single replica, or for a tiered one, whose start offset is in tiered
  * storage.
  */
 

@@ -36,7 +36,7 @@ export const HANDOVER_MS = 5_000;
  * The follower may never respond, for these reasons:
  * - It is the last leader, and does not come back.
  * - A starting broker already fetches, but does not serve requests yet.
- * - Kafka and older Sluice releases do not support the request.
+ * - Kafka does not support the request.
  */
 const AHEAD_TIMEOUT_MS = 10_000;
 

@@ -48,8 +48,8 @@ async function whenDeleted(
 }
 
 /**
- * Raises the start offset in remote storage, and returns false if that fails. This is done before the local deletion,
- * because future leaders of the partition read the start offset from remote storage.
+ * Raises the start offset in tiered storage, and returns false if that fails. This is done before the local deletion,
+ * because future leaders of the partition read the start offset from tiered storage.
  */
 async function raiseRemoteStart(tier: PartitionTier, offset: number): Promise<boolean> {
   try {

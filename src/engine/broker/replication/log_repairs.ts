@@ -458,7 +458,7 @@ async function leaderOffset(
 // Fetches from the leader the producer state at a given offset (FetchSnapshot).
 //
 // A follower whose log begins at that offset cannot compute the state from its own records. It needs the state to
-// detect duplicate batches if it later becomes the leader. Kafka's followers get this state from remote storage.
+// detect duplicate batches if it later becomes the leader. Kafka's followers get this state from tiered storage.
 
 /**
  * Resolves with a producer snapshot; empty when there is none. Rejects when the leader does not respond or returns an

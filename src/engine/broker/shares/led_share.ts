@@ -77,7 +77,7 @@ export class LedShare {
   readonly #parts: LedShareParts;
   /** The fetches that wait for records of this share partition, in order of arrival. */
   readonly #waiters = new Set<ShareWaiter>();
-  /** Hears of new records, also from remote storage, and of a change of the leader or the log's start. */
+  /** Hears of new records, also from tiered storage, and of a change of the leader or the log's start. */
   readonly #listener = () => void (this.closeIfDeposed() ?? this.#wakeWaiters());
   readonly #alarm: Alarm;
   readonly #leaderEpoch: number;

@@ -195,7 +195,7 @@ export class LockHandover {
         addTo(byPlace, keyOf({ topicId, index }), { ...group, locks: held });
       }
     } catch (error) {
-      // Kafka and older releases lack the API. The workers warn of the locks that they lose.
+      // Kafka lacks the API. The workers warn of the locks that they lose.
       logger.debug("cannot take over record locks", { broker: leader, reason: messageOf(error) });
     }
     this.#asked.splice(this.#asked.indexOf(leader), 1);

@@ -1,4 +1,4 @@
-/** Reads the log of a partition for a share group, from the disk or from remote storage. */
+/** Reads the log of a partition for a share group, from the disk or from tiered storage. */
 
 import type { Long } from "../../../common/core/bytes/long.ts";
 import { outcomeOf, type Steps } from "../../../common/core/work/steps.ts";
@@ -17,7 +17,7 @@ export interface ShareRead {
   readonly errorCode: number;
   /**
    * The batches that were read. The list is empty at the end of the log, and while the records are still being loaded
-   * from remote storage.
+   * from tiered storage.
    */
   readonly batches: readonly ShareBatch[];
 }
@@ -30,7 +30,7 @@ interface ReadLimits {
   readonly wasDelivered?: boolean;
 }
 
-/** How often, and at which interval, a read is retried while its records are loaded from remote storage. */
+/** How often, and at which interval, a read is retried while its records are loaded from tiered storage. */
 const REMOTE = { attempts: 100, waitMs: 100 };
 
 export class ShareReader {
@@ -44,7 +44,7 @@ export class ShareReader {
     this.#readsCommitted = readsCommitted;
   }
 
-  /** Like {@link read}, but waits for remote storage. The result has batches or an error. */
+  /** Like {@link read}, but waits for tiered storage. The result has batches or an error. */
   *readWaiting(limits: ReadLimits): Steps<ShareRead> {
     for (let attempt = 1; attempt <= REMOTE.attempts; attempt++) {
       const read = yield* this.read(limits);
@@ -59,7 +59,7 @@ export class ShareReader {
     const { topic, topicId, index } = partition;
     const readCommitted = !wasDelivered && this.#readsCommitted();
     const reader: PartitionReadOptions["reader"] = {
-      // These reads belong to no connection, so all share groups count as one reader of remote storage.
+      // These reads belong to no connection, so all share groups count as one reader of tiered storage.
       connectionId: -1,
       user: "",
       isReplica: false,

@@ -1,5 +1,5 @@
 /**
- * Reads the gauges and sums of an OpenTelemetry `MetricsData` message, which is all that Kafka's clients send. The
+ * Reads the gauges and sums of an OpenTelemetry `MetricsData` message, which is all that Kafka clients send. The
  * message is read field by field instead of as a whole, so that other work can run in between and its cost is bounded.
  * OpenTelemetry's own packages for JavaScript only write this message.
  */

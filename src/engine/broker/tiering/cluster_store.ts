@@ -1,5 +1,5 @@
 /**
- * Controls a broker's access to remote storage. A read-only node does not use this class.
+ * Controls a broker's access to tiered storage. A read-only node does not use this class.
  *
  * A marker object in the storage holds the id of the cluster that owns the storage. But a restored copy of a cluster
  * has the same id as the original. To tell the two apart, each new active controller adds a random id, called a term,
@@ -34,7 +34,7 @@ export interface ClusterStoreParts extends TieringServices {
 const MIN_RENEWAL_MS = 1_000;
 /** How often to check whether the broker has joined its cluster. */
 const JOIN_POLL_MS = 50;
-/** How long a stopping broker waits for its lease on remote storage to be released. */
+/** How long a stopping broker waits for its lease on tiered storage to be released. */
 const RELEASE_TIMEOUT_MS = 1_000;
 
 export class ClusterStore {
@@ -94,7 +94,7 @@ export class ClusterStore {
    * The controller terms (see core/store_terms.ts) that are saved on this node's disk but are missing from the
    * metadata. The node reports them in its heartbeats.
    *
-   * Null until the node has confirmed that the remote storage belongs to its cluster.
+   * Null until the node has confirmed that the tiered storage belongs to its cluster.
    */
   get reportedTerms(): string[] | null {
     const { note } = this.#parts;
@@ -107,7 +107,7 @@ export class ClusterStore {
   }
 
   /**
-   * Releases the cluster's lease on remote storage, if this is the last live broker. Call it before the broker leaves
+   * Releases the cluster's lease on tiered storage, if this is the last live broker. Call it before the broker leaves
    * the cluster.
    */
   async release(): Promise<void> {
@@ -139,7 +139,7 @@ export class ClusterStore {
 
   /**
    * Returns null if this node may write the marker object, or else the reason why it may not. The marker object says
-   * which cluster the remote storage belongs to.
+   * which cluster the tiered storage belongs to.
    *
    * The live broker with the lowest id writes the marker, and the others wait for it. Otherwise nodes with different
    * `remote.storage.url` values could each write a marker in their own location. The wait ends `listingMs` after this

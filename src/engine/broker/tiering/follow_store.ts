@@ -1,8 +1,9 @@
 /**
- * Lets a read-only node (`remote.storage.read.only`) follow another cluster through that cluster's remote storage.
+ * Lets a read-only node (`remote.storage.read.only`) follow another cluster through that cluster's tiered storage.
  *
  * When the other cluster uploads records, this node appends them to its local log, like a follower. The append wakes
- * waiting consumers, and `local.retention.*` limits the size of the local log. This node never writes to the store.
+ * waiting consumers, and `local.retention.*` limits the size of the local log. This node never writes to the object
+ * store.
  */
 
 import { readHistory } from "../../tier/history/claim.ts";
@@ -29,7 +30,7 @@ interface Followed {
 }
 
 /**
- * Copies another cluster's records from remote storage to a read-only node.
+ * Copies another cluster's records from tiered storage to a read-only node.
  *
  * The class also implements the node's {@link StorePermissions}, with two rules:
  * - A stored object is valid if it was written in a controller term of the other cluster (see core/store_terms.ts).
@@ -39,13 +40,14 @@ export class StoreFollower implements StorePermissions {
   history = History.ANY;
   readonly #parts: TieringServices & { readonly store: ObjectStore };
   /**
-   * Looks up a partition's version, which changes whenever the partition changes in remote storage. The cluster that
-   * writes to the store publishes these versions. Null if that cluster runs an older release, which does not publish
-   * them.
+   * Looks up a partition's version, which changes whenever the partition changes in tiered storage. The cluster that
+   * writes to the object store publishes these versions. Null if that cluster runs an older release, which does not
+   * publish them.
    */
   #versionOf: VersionOf | null = null;
   /**
-   * A counter that increases each time a different cluster, such as a restored copy, becomes the writer of the store.
+   * A counter that increases each time a different cluster, such as a restored copy, becomes the writer of the object
+   * store.
    */
   #writerChanges = 0;
   #readMs = -Infinity;
@@ -57,8 +59,8 @@ export class StoreFollower implements StorePermissions {
   }
 
   /**
-   * Reloads what the other cluster publishes in the store: its controller terms, and which partitions have changed.
-   * Does so at most once per `remote.log.manager.task.interval.ms`, for all partitions together.
+   * Reloads what the other cluster publishes in the object store: its controller terms, and which partitions have
+   * changed. Does so at most once per `remote.log.manager.task.interval.ms`, for all partitions together.
    */
   async confirm(): Promise<void> {
     const { platform, config } = this.#parts;
@@ -86,7 +88,7 @@ export class StoreFollower implements StorePermissions {
   }
 
   /**
-   * Appends to the local log the records that are new in remote storage. `store` may be a caching wrapper. Throws
+   * Appends to the local log the records that are new in tiered storage. `store` may be a caching wrapper. Throws
    * StoreError.
    */
   async follow(partition: Partition, tier: PartitionTier, store: ObjectStore): Promise<void> {
@@ -112,8 +114,8 @@ export class StoreFollower implements StorePermissions {
   }
 
   /**
-   * Empties the local log and restarts it at the end of remote storage. Consumers then read all earlier records from
-   * remote storage.
+   * Empties the local log and restarts it at the end of tiered storage. Consumers then read all earlier records from
+   * tiered storage.
    */
   async #resetLog(partition: Partition, tier: PartitionTier): Promise<void> {
     const { log, log: { logEndOffset } } = partition;
@@ -133,9 +135,9 @@ export class StoreFollower implements StorePermissions {
 }
 
 /**
- * Returns whether the local log must be emptied, because remote storage no longer continues where the local log ends.
+ * Returns whether the local log must be emptied, because tiered storage no longer continues where the local log ends.
  * This has two possible causes:
- * - The records after the local log end were deleted from remote storage.
+ * - The records after the local log end were deleted from tiered storage.
  * - The other cluster has replaced the last records of the local log, after an unclean election or a restore.
  */
 async function mustResetLog(

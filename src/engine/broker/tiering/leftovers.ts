@@ -1,7 +1,7 @@
 /**
- * Removes the objects of deleted topics from remote storage.
+ * Removes the objects of deleted topics from tiered storage.
  *
- * Normally a partition's leader removes the objects as soon as it no longer keeps the topic, and retries if remote
+ * Normally a partition's leader removes the objects as soon as it no longer keeps the topic, and retries if tiered
  * storage fails. Objects are left over if the leader stops first. So the live broker with the lowest id also searches for leftovers:
  * - It removes a topic's folder if searches find no such topic in the metadata, for as long as topics are kept.
  * - It skips locations that another cluster also uses.
@@ -31,7 +31,7 @@ import type { TieringParts } from "./tiering.ts";
  * only after a second search has confirmed that its topic is deleted.
  */
 const FIRST_SEARCH_MS = 1_000;
-/** How often to check again whether this node may remove objects from remote storage. */
+/** How often to check again whether this node may remove objects from tiered storage. */
 const WAIT_MS = 1_000;
 /** The delay before a failed removal is retried. */
 const RETRY_MS = 30_000;
@@ -44,7 +44,7 @@ export class Leftovers {
    */
   #gone: Partition[] = [];
   /**
-   * The folders in remote storage whose topic did not exist in the metadata during the previous search for leftover
+   * The folders in tiered storage whose topic did not exist in the metadata during the previous search for leftover
    * objects, each with the time at which it was first found, on the monotonic clock.
    */
   #unknownFolders = new Map<string, number>();
@@ -163,7 +163,9 @@ export class Leftovers {
     return hasLease() && !metadata.isBehind && nodeId === Math.min(...aliveBrokerIds(metadata.image));
   }
 
-  /** Whether only this cluster uses the store. In a shared store, an unknown topic may belong to another cluster. */
+  /**
+   * Whether only this cluster uses the object store. In a shared store, an unknown topic may belong to another cluster.
+   */
   async #isOnlyCluster(): Promise<boolean> {
     const { store, metadata, logger } = this.#parts;
     const other = (await clustersIn(store)).find((id) => id !== metadata.image.clusterId);

@@ -1,7 +1,7 @@
 /**
- * Tells read-only nodes which partitions have changed in the store, so that they need not list every partition. Each
- * broker maintains the object `clusters/CLUSTERID.changes/NODE`. This object holds a version for each partition that
- * the broker leads.
+ * Tells read-only nodes which partitions have changed in the object store, so that they need not list every partition.
+ * Each broker maintains the object `clusters/CLUSTERID.changes/NODE`. This object holds a version for each partition
+ * that the broker leads.
  */
 
 import { DecodeError } from "../../../common/core/errors.ts";
@@ -37,7 +37,7 @@ export class ChangesWriter {
     );
   }
 
-  /** Schedules an upload of the change list, because a partition may have changed in the store. */
+  /** Schedules an upload of the change list, because a partition may have changed in the object store. */
   onWorked(): void {
     const { platform, config } = this.#parts;
     this.#isDue = true;
@@ -76,7 +76,7 @@ export class ChangesWriter {
 }
 
 /**
- * Returns a string that changes whenever a partition changes in remote storage. It combines the version numbers that
+ * Returns a string that changes whenever a partition changes in tiered storage. It combines the version numbers that
  * the brokers have published for the partition.
  */
 export type VersionOf = (topicId: Uuid, index: number) => string;

@@ -1,4 +1,4 @@
-/** The limits that this broker's configs set for remote storage: the quotas, and the size of the read caches. */
+/** The limits that this broker's configs set for tiered storage: the quotas, and the size of the read caches. */
 
 import { join } from "../../log/files/paths.ts";
 import type { ReadBuffers } from "../../log/read/read_buffers.ts";
@@ -74,7 +74,7 @@ function cacheIn(
 const LONGEST_WAIT_MS = 1_000;
 
 /**
- * Limits the bytes per second that are written to or read from remote storage (KIP-956). As in Kafka, a running
+ * Limits the bytes per second that are written to or read from tiered storage (KIP-956). As in Kafka, a running
  * transfer finishes, and the next transfer waits until the rate is below the limit again.
  */
 export class StoreQuota {

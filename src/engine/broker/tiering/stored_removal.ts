@@ -1,4 +1,4 @@
-/** Removes a partition's segments from remote storage after its topic has disabled remote storage (KIP-950). */
+/** Removes a partition's segments from tiered storage after its topic has disabled tiered storage (KIP-950). */
 
 import type { Random } from "../../../common/platform/platform.ts";
 import { newObjectId } from "../../tier/history/history.ts";
@@ -17,7 +17,7 @@ export interface StoredRemovalParts extends RemovalParts {
   readonly random: Random;
   readonly scheduler: StoreScheduler;
   /**
-   * Returns whether the removal may continue. This broker must be sure that it is the leader, and remote storage must
+   * Returns whether the removal may continue. This broker must be sure that it is the leader, and tiered storage must
    * still be disabled for the topic.
    */
   readonly isWanted: () => boolean;
@@ -40,7 +40,7 @@ export class StoredRemoval {
   }
 
   /**
-   * Resolves when no removal is in progress. During a removal, the partition's data in remote storage may be
+   * Resolves when no removal is in progress. During a removal, the partition's data in tiered storage may be
    * incomplete.
    */
   get whenIdle(): Promise<void> {
@@ -48,7 +48,7 @@ export class StoredRemoval {
   }
 
   /**
-   * Removes all of the partition's segments from remote storage. A segment whose upload finishes afterwards is removed
+   * Removes all of the partition's segments from tiered storage. A segment whose upload finishes afterwards is removed
    * by a later call. The leader calls this periodically; most calls do nothing, because a completed removal is repeated
    * only after `listingMs`, and then every `sweepMs`. Throws StoreError.
    */
@@ -99,7 +99,7 @@ export class StoredRemoval {
    * Writes a marker object to record that the remote records are being deleted on purpose. Resolves with a list that
    * holds the marker's key, or with an empty list if no marker was written.
    *
-   * A user may enable remote storage again while the removal is half done. Without the marker, the removed objects
+   * A user may enable tiered storage again while the removal is half done. Without the marker, the removed objects
    * would look like data loss and start a repair.
    */
   async #markStart(keys: readonly string[]): Promise<string[]> {

@@ -1,8 +1,8 @@
 /**
  * Schedules a broker's tiered storage work (KIP-405). A partition that this broker leads gets one of these tasks:
- * - With remote storage enabled, a `PartitionTier` uploads closed segments, applies retention and serves reads.
+ * - With tiered storage enabled, a `PartitionTier` uploads closed segments, applies retention and serves reads.
  * - On a read-only node, a `StoreFollower` instead appends another cluster's uploads to the local log.
- * - After remote storage was disabled with deletion, a `StoredRemoval` deletes the partition's remote segments.
+ * - After tiered storage was disabled with deletion, a `StoredRemoval` deletes the partition's remote segments.
  *
  * Each task runs every `remote.log.manager.task.interval.ms`, or after a growing backoff if it has failed. The class
  * also owns the scheduler in which the tasks take turns, the read memory, the quotas, the cleanup of deleted topics and the change list for read-only nodes.
@@ -35,7 +35,7 @@ import { StoreLimits } from "./store_limits.ts";
 import { isAboutRemoved } from "../../log/segments/segment.ts";
 import { StoreScheduler } from "../../tier/store_scheduler.ts";
 
-/** The parts of a broker that remote storage uses. */
+/** The parts of a broker that tiered storage uses. */
 export interface TieringServices {
   readonly nodeId: NodeId;
   readonly config: BrokerConfig;
@@ -52,9 +52,9 @@ export interface TieringServices {
 
 export interface TieringParts extends Omit<TieringServices, "tellController"> {
   readonly store: ObjectStore;
-  /** Decides whether this node may change the store. On a read-only node it is a {@link StoreFollower}. */
+  /** Decides whether this node may change the object store. On a read-only node it is a {@link StoreFollower}. */
   readonly permissions: StorePermissions;
-  /** The intervals of remote storage work. Default: {@link TIER_TIMES}. */
+  /** The intervals of tiered storage work. Default: {@link TIER_TIMES}. */
   readonly times?: TierTimes | undefined;
 }
 
@@ -63,7 +63,7 @@ interface Task {
   readonly partition: Partition;
   readonly tier: PartitionTier | StoredRemoval;
   failures: number;
-  /** Why the store has failed since the last success; null if it has not. */
+  /** Why the object store has failed since the last success; null if it has not. */
   reason: string | null;
   readonly warning: StoreWarning;
   /** The timer for the next run; null while the task is running. */
@@ -80,17 +80,17 @@ export class Tiering {
   readonly #limits: StoreLimits;
   readonly #tasks = new Map<Partition, Task>();
   /**
-   * Maps a partition to the leader epoch in which its remote storage was last seen to be disabled. Only partitions that
-   * this broker leads are recorded. The map shows whether remote storage was enabled during the current leader epoch.
+   * Maps a partition to the leader epoch in which its tiered storage was last seen to be disabled. Only partitions that
+   * this broker leads are recorded. The map shows whether tiered storage was enabled during the current leader epoch.
    */
   readonly #untieredEpochs = new WeakMap<Partition, number>();
   /**
-   * Partitions that appear to have remote storage disabled while a metadata update is being applied. A config change in
-   * the same update may enable remote storage, so these partitions are checked again after the config changes.
+   * Partitions that appear to have tiered storage disabled while a metadata update is being applied. A config change in
+   * the same update may enable tiered storage, so these partitions are checked again after the config changes.
    */
   readonly #maybeUntiered = new Set<Partition>();
   /**
-   * For each partition that this broker leads, the job that removes its data from remote storage. The job may be
+   * For each partition that this broker leads, the job that removes its data from tiered storage. The job may be
    * running or finished.
    */
   readonly #removals = new WeakMap<Partition, StoredRemoval>();
@@ -245,7 +245,7 @@ export class Tiering {
     this.#timer.cancel();
     for (const { tier, timer } of this.#tasks.values()) {
       timer?.cancel();
-      // `partition.tier` must stay set after the close. If it were null, fetches that wait for remote storage would
+      // `partition.tier` must stay set after the close. If it were null, fetches that wait for tiered storage would
       // report that the records no longer exist.
       tier.close();
     }
@@ -263,7 +263,7 @@ export class Tiering {
   }
 
   /**
-   * Runs a partition's task without waiting for its timer, because remote storage has changed. A task whose last run
+   * Runs a partition's task without waiting for its timer, because tiered storage has changed. A task whose last run
    * failed keeps waiting for its timer.
    */
   #runSoon(partition: Partition): void {

@@ -23,7 +23,7 @@ interface Session {
   slowLogDirs: readonly Uuid[];
   /** Whether the broker has restarted and its new process is trying to register. */
   isReturning: boolean;
-  /** Whether the broker sends a heartbeat as soon as it has applied a change. Kafka and older releases do not. */
+  /** Whether the broker sends a heartbeat as soon as it has applied a change. Kafka does not. */
   confirmsChanges: boolean;
   /** A metadata offset that the broker did not apply in time. Nobody waits for the broker until it has. */
   overdueOffset: number;

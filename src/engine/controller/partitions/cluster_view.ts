@@ -7,7 +7,7 @@ import type { BrokerConfig } from "../../../common/config/broker_config.ts";
 import { brokerTable, definitionIn } from "../../../common/config/table.ts";
 import {
   asksForTiering,
-  NO_REMOTE_STORAGE,
+  NO_TIERED_STORAGE,
   tieringProblem,
 } from "../../../common/config/changes/tiered_topic.ts";
 import type { NodeId } from "../../../common/core/ids.ts";
@@ -67,14 +67,14 @@ export class ClusterView {
   }
 
   /**
-   * Validates a topic's remote storage settings. Returns the error message, or null. `before` is null for a new topic.
+   * Validates a topic's tiered storage settings. Returns the error message, or null. `before` is null for a new topic.
    */
   tieringProblem(
     settings: ReadonlyMap<string, string | null>,
     before: ReadonlyMap<string, string> | null,
   ): string | null {
     const isSetAnew = asksForTiering(settings) && !asksForTiering(before);
-    if (this.#config.get("remote.storage.url") === null) return isSetAnew ? NO_REMOTE_STORAGE : null;
+    if (this.#config.get("remote.storage.url") === null) return isSetAnew ? NO_TIERED_STORAGE : null;
     const set = new Map(
       [...settings].flatMap(([key, value]) => value === null ? [] : [[key, value] as const]),
     );

@@ -18,7 +18,7 @@
 
 import { assert } from "../../../common/core/assert.ts";
 import { type Steps, waitFor } from "../../../common/core/work/steps.ts";
-import { type DiskFile, DiskError } from "../../../common/platform/disk.ts";
+import { DiskError, type DiskFile } from "../../../common/platform/disk.ts";
 import {
   type BatchView,
   LOG_OVERHEAD_BYTES,

@@ -5,7 +5,7 @@
  *
  * Only replicated records go, and no job that is held. Segments go as a whole, because each has about an eighth of a
  * limit (segment_limits.ts). The exception is an oversized segment, which was written under a higher limit or by another
- * release. With remote storage, this module handles the local retention.
+ * release. With tiered storage, this module handles the local retention.
  */
 
 import { assert } from "../../../common/core/assert.ts";
@@ -124,7 +124,7 @@ export async function planRetention(
     const end = await inSteps(log, search());
     if (end <= Math.max(plan.offset, log.logStartOffset) || isOutdated()) continue;
     const job = await jobBefore(log, clock, { end, limit, budget });
-    // A tiered log deletes only local segments here, and a group can read its jobs from remote storage.
+    // A tiered log deletes only local segments here, and a group can read its jobs from tiered storage.
     const held = job !== null && (job.groupId === null || !isTiered(log)) ? { ...job, limit } : null;
     const offset = held === null || isOutdated() ? end : await inSteps(log, endBeforeJob(log, held));
     const goes = offset > Math.max(plan.offset, log.logStartOffset);
@@ -224,7 +224,7 @@ export function reportExpired(log: PartitionLog, range: OffsetRange, limit: Rete
 
 /**
  * Rolls the active segment of a tiered log when its records exceed the local retention. The segment can then be copied
- * to remote storage, which must happen before it can be deleted locally.
+ * to tiered storage, which must happen before it can be deleted locally.
  */
 async function rollExpiredActive(log: PartitionLog, clock: Clock): Promise<void> {
   if (log.isBusy) return;
@@ -399,7 +399,7 @@ export async function newestMs(log: PartitionLog, segment: Segment): Promise<num
  * newest timestamp ({@link newestMs}) or the file's modification time, whichever is earlier.
  *
  * The modification time matters for records with future timestamps. They would otherwise stay on the local disk
- * although remote storage has them.
+ * although tiered storage has them.
  */
 export async function writtenMs(log: PartitionLog, segment: Segment): Promise<number> {
   const timestampMs = await newestMs(log, segment);
@@ -407,7 +407,7 @@ export async function writtenMs(log: PartitionLog, segment: Segment): Promise<nu
 }
 
 /**
- * Returns true if retention may remove `segment`: it is fully replicated and, in a tiered log, copied to remote
+ * Returns true if retention may remove `segment`: it is fully replicated and, in a tiered log, copied to tiered
  * storage. An empty active segment is never removed.
  */
 function mayGo(log: PartitionLog, segment: Segment): boolean {

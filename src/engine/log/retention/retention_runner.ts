@@ -27,7 +27,7 @@ const NEAR_LIMIT = 0.75;
 export class RetentionRunner {
   /** Returns the current `log.retention.disk.percent`, or null if there is no limit. */
   diskPercent: () => number | null = () => null;
-  /** The clock that decides when records expire, locally and in remote storage. */
+  /** The clock that decides when records expire, locally and in tiered storage. */
   readonly clock: RetentionClock;
   readonly #context: LogContext;
   readonly #directories: readonly LogDirectory[];

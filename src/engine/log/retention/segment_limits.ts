@@ -38,7 +38,7 @@ export function retentionRollMs(config: LogConfig, segmentCount = 0): number {
   return rollsForRetention(config) ? segmentMsUnder(config.retentionMs) * growth(segmentCount) : Infinity;
 }
 
-/** The segments of a tiered log are never split, and small ones would cost more requests to the store. */
+/** The segments of a tiered log are never split, and small ones would cost more requests to the object store. */
 function rollsForRetention({ cleanupDelete, tier }: LogConfig): boolean {
   return cleanupDelete && tier === null;
 }

@@ -31,7 +31,7 @@ export function holderOf(connection: Identified): string {
 
 /**
  * Whether only brokers send such a request. It is the cluster's work too, if its sender has CLUSTER_ACTION. That is
- * Kafka's rule, and covers the brokers that have no secret: Apache Kafka, and earlier releases.
+ * Kafka's rule, and covers Kafka brokers, which have no secret.
  */
 export function isForBrokers({ key }: Api, request: unknown): boolean {
   if (key !== fetch.key) return key === writeTxnMarkers.key || key === impersonate.key;

@@ -1,5 +1,5 @@
 /**
- * The key prefix of the backups in remote storage. A lost cluster is rebuilt from these backups and the stored
+ * The key prefix of the backups in tiered storage. A lost cluster is rebuilt from these backups and the stored
  * segments. The prefix never collides with a topic's folder name.
  */
 
@@ -23,7 +23,7 @@ export function sharesFolder(clusterId: string, partition: number): BackupFolder
   return `${BACKUP}${clusterId}/shares/${partition}/`;
 }
 
-/** The folder for full copies of the schemas log. That log is compacted, so it has no segments in the store. */
+/** The folder for full copies of the schemas log. That log is compacted, so it has no segments in the object store. */
 export function schemasFolder(clusterId: string): BackupFolder {
   return `${BACKUP}${clusterId}/schemas/`;
 }

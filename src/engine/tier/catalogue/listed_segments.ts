@@ -1,5 +1,5 @@
 /**
- * Classifies the segments in a listing of a partition's remote storage. A segment has three objects: batches (`.log`),
+ * Classifies the segments in a listing of a partition's tiered storage. A segment has three objects: batches (`.log`),
  * indexes and a manifest. It can be both readable and incomplete, for example if only its indexes are missing.
  */
 
@@ -23,7 +23,7 @@ import {
 } from "./segment_manifest.ts";
 
 export interface ListedSegments {
-  /** The segments whose batches are complete in the store, by segment key. */
+  /** The segments whose batches are complete in the object store, by segment key. */
   readonly segments: ReadonlyMap<string, SegmentEntry>;
   /**
    * The segments with a missing or corrupt object, by segment key. Each entry has the objects that the listing found.
@@ -101,7 +101,7 @@ export async function readListedSegments(
 
 /**
  * Checks that a segment's data is completely stored, by reading its last byte. Returns false if an object is missing.
- * Throws StoreError if the object is truncated or the store fails.
+ * Throws StoreError if the object is truncated or the object store fails.
  */
 export async function hasAllBatches(
   store: ObjectStore,

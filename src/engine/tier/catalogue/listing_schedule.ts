@@ -1,5 +1,5 @@
 /**
- * Decides when a leader lists a partition's objects in remote storage, and whether it lists all of them or only the
+ * Decides when a leader lists a partition's objects in tiered storage, and whether it lists all of them or only the
  * newest. A "sweep" is the periodic full listing.
  */
 
@@ -42,7 +42,7 @@ export class ListingSchedule {
     this.#hasMissed = true;
   }
 
-  /** Schedules a full listing soon, because a request to the store has failed. */
+  /** Schedules a full listing soon, because a request to the object store has failed. */
   onStoreFailure(): void {
     this.#needsFullListing = true;
   }

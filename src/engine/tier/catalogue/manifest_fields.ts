@@ -1,5 +1,5 @@
 /**
- * Reads the JSON fields of a segment manifest, a partition summary or a write lease in remote storage. Each field is
+ * Reads the JSON fields of a segment manifest, a partition summary or a write lease in tiered storage. Each field is
  * validated, because another program may have written the manifest.
  */
 

@@ -1,5 +1,5 @@
 /**
- * The names of a partition's objects in remote storage, as in Aiven's open-source plugin for Kafka:
+ * The names of a partition's objects in tiered storage, as in Aiven's open-source plugin for Kafka:
  * `TOPIC-TOPICID/PARTITION/OFFSET-SEGMENTID` with the suffixes below.
  */
 

@@ -1,4 +1,4 @@
-/** Groups the objects in a listing of a partition's remote storage by kind. The partition's summary is left out. */
+/** Groups the objects in a listing of a partition's tiered storage by kind. The partition's summary is left out. */
 
 import type { History } from "../history/history.ts";
 import {
@@ -18,7 +18,7 @@ export const SEGMENT_PARTS = [MANIFEST, LOG, INDEXES] as const;
 export type SegmentPart = (typeof SEGMENT_PARTS)[number];
 
 /**
- * The objects that a listing of remote storage found for one segment: its manifest, log and indexes. Each may be
+ * The objects that a listing of tiered storage found for one segment: its manifest, log and indexes. Each may be
  * missing.
  */
 export type SegmentObjects = { [Part in SegmentPart]?: StoredObject };

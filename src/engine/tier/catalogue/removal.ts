@@ -1,5 +1,5 @@
 /**
- * Removes objects of a partition from remote storage, logs each removal with its reason, and tracks orphaned objects.
+ * Removes objects of a partition from tiered storage, logs each removal with its reason, and tracks orphaned objects.
  */
 
 import type { Logger } from "../../../common/core/logger.ts";
@@ -53,7 +53,10 @@ export async function removeSegments(
  */
 export class Orphans {
   readonly #parts: RemovalParts;
-  /** Maps the key of each orphan to the time at which a listing of the store first found it, on the monotonic clock. */
+  /**
+   * Maps the key of each orphan to the time at which a listing of the object store first found it, on the monotonic
+   * clock.
+   */
   #sinceMs = new Map<string, number>();
   /** The orphans that are old enough to be removed, mapped from key to the reason for the removal. */
   readonly #due = new Map<string, string>();
@@ -63,8 +66,8 @@ export class Orphans {
   }
 
   /**
-   * Remembers the unneeded objects that a listing of the store found. `reasons` maps each object key to the reason for
-   * removing it.
+   * Remembers the unneeded objects that a listing of the object store found. `reasons` maps each object key to the
+   * reason for removing it.
    */
   onListed(reasons: ReadonlyMap<string, string>): void {
     const nowMs = this.#parts.clock.monotonicMs();

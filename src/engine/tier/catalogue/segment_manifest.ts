@@ -46,7 +46,7 @@ export interface TieredSegment extends SegmentEntry {
   /** When the segment was uploaded, in Unix milliseconds. */
   readonly copiedMs: number;
   readonly indexes: IndexRanges;
-  /** The version of the `.log` object, if the store has verified it against the checksums of the batches. */
+  /** The version of the `.log` object, if the object store has verified it against the checksums of the batches. */
   readonly verifiedVersion?: string;
 }
 

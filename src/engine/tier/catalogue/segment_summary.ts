@@ -15,7 +15,7 @@ export interface Summary {
   /** The controller term in which the summary was stored. It identifies the cluster that wrote the summary. */
   readonly term: string;
   /**
-   * The lowest offset that remote storage has ever held for this partition, as far as is known. A later record is
+   * The lowest offset that tiered storage has ever held for this partition, as far as is known. A later record is
    * reported as missing if it disappears and no deletion was recorded.
    */
   readonly firstOffset: number;
@@ -69,7 +69,7 @@ export async function readSummary(
  * Whether Apache Kafka has led the partition since the summary was written. `newer` holds the segments that the summary
  * does not list yet. The result is true if Kafka uploaded any of them.
  *
- * Kafka's retention deletes segments without recording the deletion in remote storage. So if the result is true, a
+ * Kafka's retention deletes segments without recording the deletion in tiered storage. So if the result is true, a
  * missing segment must not be reported as lost.
  */
 export function isLedByKafka(newer: readonly SegmentEntry[]): boolean {

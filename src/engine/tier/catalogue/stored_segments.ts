@@ -1,5 +1,5 @@
 /**
- * Tracks one partition's state in remote storage: its segments, its start offset, and the records that leaders have
+ * Tracks one partition's state in tiered storage: its segments, its start offset, and the records that leaders have
  * discarded. The class also changes that state: it writes start markers, discard lists and the summary, and removes
  * expired segments and orphaned objects.
  *
@@ -46,7 +46,7 @@ export interface StoredSegmentsParts extends RemovalParts {
 
 /**
  * A partial listing covers at least this many of the newest segments. With three objects per segment, they still fit
- * into one list response of the store.
+ * into one list response of the object store.
  */
 const LISTED_SEGMENTS = 250;
 /**
@@ -58,13 +58,13 @@ const SEGMENTS_PER_CHANGE = 1_000;
 const MAX_UNSUMMARIZED = 16;
 
 export class StoredSegments {
-  /** The start offset of the partition, as recorded in the store by the `.log-start` marker objects. */
+  /** The start offset of the partition, as recorded in the object store by the `.log-start` marker objects. */
   start = 0;
-  /** The lowest offset that the store is known to have held; Infinity if none is known. */
+  /** The lowest offset that the object store is known to have held; Infinity if none is known. */
   firstOffset = Infinity;
   /**
    * True if `firstOffset` is reliable, which means that it was read from the partition's summary object. A listing of
-   * the store is not reliable enough, because new objects may appear in listings with a delay.
+   * the object store is not reliable enough, because new objects may appear in listings with a delay.
    */
   isFirstOffsetCertain = false;
   /** The segments whose batches, indexes or manifest were missing in the last listing. */
@@ -111,8 +111,8 @@ export class StoredSegments {
   }
 
   /**
-   * Whether the last listing of the store skipped objects that are now known to be valid. An object is skipped if it
-   * was written in an unknown controller term, because it then seems to belong to another cluster.
+   * Whether the last listing of the object store skipped objects that are now known to be valid. An object is skipped
+   * if it was written in an unknown controller term, because it then seems to belong to another cluster.
    */
   get isHistoryChanged(): boolean {
     return [...this.#foreignTerms].some((term) => this.#parts.permissions.history.has(term));
@@ -200,10 +200,10 @@ export class StoredSegments {
   }
 
   /**
-   * Clears the cached state of the store if the list of valid controller terms has lost a term. The objects that were
-   * written in that term are now invalid.
+   * Clears the cached state of the object store if the list of valid controller terms has lost a term. The objects that
+   * were written in that term are now invalid.
    *
-   * This can happen on a read-only node, which takes the list from the cluster that writes to the store. If that
+   * This can happen on a read-only node, which takes the list from the cluster that writes to the object store. If that
    * cluster is replaced by a restored copy, the copy has a different list.
    */
   #followHistory(): void {
@@ -218,7 +218,7 @@ export class StoredSegments {
     this.isFirstOffsetCertain = this.#isSummaryRead = false;
   }
 
-  /** Lowers `firstOffset` to `offset`, because remote storage is now known to have records from that offset. */
+  /** Lowers `firstOffset` to `offset`, because tiered storage is now known to have records from that offset. */
   noteFirst(offset: number): void {
     this.firstOffset = Math.min(this.firstOffset, offset);
   }
@@ -363,8 +363,8 @@ export class StoredSegments {
   }
 
   /**
-   * Stores a `.discards` object, which tells all readers of the store to ignore the given segments or markers. Throws
-   * StoreError.
+   * Stores a `.discards` object, which tells all readers of the object store to ignore the given segments or markers.
+   * Throws StoreError.
    */
   async discard(discards: Discards): Promise<void> {
     const key = discardsKey(this.#partition, this.newId());

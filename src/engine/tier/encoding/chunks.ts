@@ -43,7 +43,7 @@ interface ChunkedContentOptions extends ChunkFormat {
 /**
  * The content of a segment's upload, as a series of compressed or encrypted chunks.
  *
- * Remote storage needs the object's size before the upload starts, but a compressed segment is too large to keep in
+ * Tiered storage needs the object's size before the upload starts, but a compressed segment is too large to keep in
  * memory. So the segment is compressed twice: first to measure the size, and then to produce the bytes to upload.
  */
 export class ChunkedContent implements ObjectContent {

@@ -1,5 +1,5 @@
 /**
- * Reads and encodes a cluster's claim: a lease on the right to write to remote storage. The claim is stored in the
+ * Reads and encodes a cluster's claim: a lease on the right to write to tiered storage. The claim is stored in the
  * object `clusters/CLUSTERID.writer`.
  *
  * The lease is needed because a restored or rebuilt cluster has the same id as the original, and both may be running.
@@ -17,7 +17,7 @@ import { History } from "./history.ts";
 export const MAX_RENEWAL_MS = 10_000;
 
 /**
- * The states of a cluster's claim (its lease on remote storage):
+ * The states of a cluster's claim (its lease on tiered storage):
  * - "tentative": the cluster may store objects. It may not remove any, because the previous holder may still be alive.
  * - "firm": the cluster may store and remove objects.
  * - "released": the cluster's last broker has stopped.
@@ -37,7 +37,7 @@ export interface Claim {
   /** True if a node may be idle, and renew the claim less often. The lease then lasts longer. */
   readonly isIdle?: boolean;
   /**
-   * Set if this cluster took over the store from another cluster with the same id; otherwise null. It holds the
+   * Set if this cluster took over the object store from another cluster with the same id; otherwise null. It holds the
    * wall-clock time of the takeover, and the id of the controller term in which it happened.
    */
   readonly takeover: { readonly wallMs: number; readonly term: string } | null;
@@ -52,8 +52,8 @@ export function encodeClaim(claim: Claim): Uint8Array {
 }
 
 /**
- * Reads a cluster's claim on the store; returns null if there is none. Throws StoreError, and DecodeError if the claim
- * is corrupt.
+ * Reads a cluster's claim on the object store; returns null if there is none. Throws StoreError, and DecodeError if the
+ * claim is corrupt.
  */
 export async function readClaim(store: ObjectStore, clusterId: string): Promise<Claim | null> {
   try {

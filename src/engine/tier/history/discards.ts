@@ -1,7 +1,7 @@
 /**
- * A `.discards` object lists records in remote storage that no longer belong to their partition. A leader writes the
- * object when its log differs from remote storage, after an unclean election or a restore of the cluster. The object
- * tells every other reader of remote storage which records to ignore.
+ * A `.discards` object lists records in tiered storage that no longer belong to their partition. A leader writes the
+ * object when its log differs from tiered storage, after an unclean election or a restore of the cluster. The object
+ * tells every other reader of tiered storage which records to ignore.
  */
 
 import { DecodeError } from "../../../common/core/errors.ts";
@@ -32,7 +32,7 @@ export function encodeDiscards(discards: Discards): Uint8Array {
 
 /**
  * Reads a `.discards` object. Returns an empty map if the object was removed after the listing. Throws StoreError if
- * the object is corrupt or the store fails.
+ * the object is corrupt or the object store fails.
  */
 export async function readDiscards(store: ObjectStore, { key, sizeBytes }: StoredObject): Promise<Discards> {
   try {

@@ -1,5 +1,5 @@
 /**
- * Decides which cluster owns an object in remote storage. The cluster id is not enough, because a cluster and its
+ * Decides which cluster owns an object in tiered storage. The cluster id is not enough, because a cluster and its
  * restored copy have the same id.
  *
  * Each time a controller becomes active, it begins a "term" with a random id. A cluster's "history" is the list of its

@@ -1,5 +1,5 @@
 /**
- * Compares the segments in remote storage with a local log.
+ * Compares the segments in tiered storage with a local log.
  *
  * If a segment was stored under the currently active controller (see `store_terms.ts`), its offsets and leader epochs
  * are compared.

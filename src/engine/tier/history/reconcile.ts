@@ -1,7 +1,7 @@
 /**
- * A new leader compares its log with remote storage and resolves the differences, before it uploads or deletes
+ * A new leader compares its log with tiered storage and resolves the differences, before it uploads or deletes
  * anything. Normally the log wins, and differing remote records are marked as discarded. If the local log was lost, it
- * restarts at the end of remote storage instead.
+ * restarts at the end of tiered storage instead.
  */
 
 import type { Logger } from "../../../common/core/logger.ts";
@@ -55,7 +55,7 @@ export async function discardDiverging(parts: Reconciliation): Promise<void> {
 }
 
 /**
- * Returns the end offset of the partition's records in remote storage. Also scans the newest uploaded segments, which
+ * Returns the end offset of the partition's records in tiered storage. Also scans the newest uploaded segments, which
  * may have no manifest yet.
  */
 async function storedEnd({ store, stored, log }: Reconciliation): Promise<number> {
@@ -78,7 +78,7 @@ async function storedEnd({ store, stored, log }: Reconciliation): Promise<number
 }
 
 /**
- * Restarts a partition after a disk failure has destroyed its local log. The new log starts at the end offset of remote
+ * Restarts a partition after a disk failure has destroyed its local log. The new log starts at the end offset of tiered
  * storage, so that new records do not reuse the offsets of uploaded records.
  */
 export async function restartAtRemoteEnd(parts: Reconciliation): Promise<void> {

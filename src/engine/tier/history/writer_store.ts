@@ -1,8 +1,8 @@
 /**
- * Wraps remote storage so that only the cluster with a lease writes to it. Reads are not restricted. This matters when
+ * Wraps tiered storage so that only the cluster with a lease writes to it. Reads are not restricted. This matters when
  * a cluster and its restored copy run at the same time, with the same cluster id.
  *
- * A cluster needs a lease to write. The lease is an object in remote storage, and the code calls it a `Claim`. Each
+ * A cluster needs a lease to write. The lease is an object in tiered storage, and the code calls it a `Claim`. Each
  * node reads the lease regularly, and renews it unless another node of the cluster has already done so. The lease
  * identifies its holder by a history: the list of random ids ("terms") that the cluster's controllers created when they
  * became active. There is no compare-and-swap, so two clusters may briefly both write. Removals therefore need a "firm"
@@ -51,8 +51,8 @@ const LEASE_RENEWALS = 4;
  */
 const RIVAL_LEASES = 15;
 /**
- * A node that has changed nothing in the store for this many renewal intervals is idle. It says so in the lease, and
- * then renews it only once in that time.
+ * A node that has changed nothing in the object store for this many renewal intervals is idle. It says so in the lease,
+ * and then renews it only once in that time.
  */
 const IDLE_RENEWALS = 15;
 
@@ -80,7 +80,7 @@ export class WriterStore extends StoreLayer implements StorePermissions {
    */
   #slowestRenewalMs = 0;
   #hasSeenIdleClaim = false;
-  /** When this node last began to change the store. */
+  /** When this node last began to change the object store. */
   #activeMs: number;
   #corruptSinceMs = Infinity;
   /** The last controller term in which this process held the write lease. */
@@ -224,8 +224,8 @@ export class WriterStore extends StoreLayer implements StorePermissions {
     const decision = isOwn ? this.#continued(claim) : this.#decide(claim, history, isRenewed);
     if (isRenewed) this.#seen = { renewal: claim.renewal, sinceMs: this.#nowMs };
     if (isRenewed && decision === null) this.#foreignRenewals++;
-    // Records the lease holder before the renewal, because the renewal fails if the store is full. This node must still
-    // know that it holds the lease, so that it may remove objects to free space.
+    // Records the lease holder before the renewal, because the renewal fails if the object store is full. This node
+    // must still know that it holds the lease, so that it may remove objects to free space.
     if (isOwn || decision === null) this.#onChecked(isOwn ? claim : null, { beganMs, history });
     if (decision === null) return;
     const isTooLong = claim?.isIdle === true && !this.#writesIdle(decision);

@@ -1,12 +1,12 @@
 /**
- * Verifies remote storage:
+ * Verifies tiered storage:
  * - Each segment must match its manifest.
  * - All batch checksums and indexes must be valid.
  * - No offsets may be missing between segments.
  * - The cluster backups must be readable.
  *
  * Unused objects are reported as notes, not as corruption. The verification only reads, so it can run while a cluster
- * uses the store.
+ * uses the object store.
  */
 
 import { sum } from "../../../common/core/collections/lists.ts";
@@ -35,8 +35,8 @@ interface VerifyStoreOptions {
 }
 
 /**
- * Reads the list of partitions to verify. Returns null if the store has neither topic folders nor cluster markers.
- * Throws StoreError.
+ * Reads the list of partitions to verify. Returns null if the object store has neither topic folders nor cluster
+ * markers. Throws StoreError.
  */
 export async function planStore(store: ObjectStore): Promise<StoredPartition[] | null> {
   const folders = await store.folders();

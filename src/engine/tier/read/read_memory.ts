@@ -1,5 +1,5 @@
 /**
- * Manages the memory that all reads from remote storage share, and decides whether a waiting read may start.
+ * Manages the memory that all reads from tiered storage share, and decides whether a waiting read may start.
  *
  * A loaded batch is not evicted until a consumer has read it or a timeout has passed. Otherwise slow consumers would
  * evict each other's batches before reading them. The exception keeps one reader from stopping the others: if the memory
@@ -17,7 +17,7 @@ import type { StoreJob, StoreScheduler } from "../store_scheduler.ts";
 import type { Stretch } from "./stretch.ts";
 import { LONG_STRETCH_BYTES, STRETCH_BYTES } from "./stretch_loader.ts";
 
-/** The memory limit for all batches that were loaded from remote storage. */
+/** The memory limit for all batches that were loaded from tiered storage. */
 const MAX_BYTES = 96 * 1024 * 1024;
 /** Beyond this much unread memory, a reader gets no more than an equal share, so that the rest is free for the others. */
 const CONTENDED_BYTES = MAX_BYTES * 3 / 4;
@@ -33,7 +33,7 @@ const UNREAD_MS = 10_000;
 const UNUSED_MS = 30_000;
 const CHECK_MS = 1_000;
 
-/** A cache entry for a range of batches that was loaded from remote storage. */
+/** A cache entry for a range of batches that was loaded from tiered storage. */
 export interface HeldStretch {
   readonly stretch: Stretch;
   /** The reader for whom the batches were loaded. */
@@ -51,7 +51,7 @@ interface StretchRead {
   readonly partition: unknown;
   /** The read may get less memory if other reads are waiting too. */
   readonly wantedBytes: number;
-  /** Loads about `byteLength` bytes of batches. Resolves with null instead of rejecting if the store fails. */
+  /** Loads about `byteLength` bytes of batches. Resolves with null instead of rejecting if the object store fails. */
   load(byteLength: number): Promise<HeldStretch | null>;
   /** Called instead of `load` if the read has lost its place in the queue. */
   onDropped(): void;
@@ -230,14 +230,14 @@ export class ReadMemory {
   }
 }
 
-/** A client that reads from remote storage. */
+/** A client that reads from tiered storage. */
 export interface StoreReader {
   readonly connectionId: number;
   readonly user: string;
 }
 
 /**
- * What the readers of remote storage hold of one shared limit. Users have equal shares, which their readers divide.
+ * What the readers of tiered storage hold of one shared limit. Users have equal shares, which their readers divide.
  */
 class Holdings {
   total = 0;

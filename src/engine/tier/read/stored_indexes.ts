@@ -87,8 +87,8 @@ export class StoredIndexes {
   }
 
   /**
-   * Returns the byte ranges of a segment's indexes from its manifest. Reading the manifest also tells the store how to
-   * decompress and decrypt the segment. Throws StoreError.
+   * Returns the byte ranges of a segment's indexes from its manifest. Reading the manifest also tells the object store
+   * how to decompress and decrypt the segment. Throws StoreError.
    */
   async rangesOf(segment: SegmentEntry): Promise<IndexRanges> {
     return this.#ranges.get(segment.id) ?? await this.watched(segment, MANIFEST, async (key) => {

@@ -1,4 +1,4 @@
-/** Searches by timestamp in the records that are in remote storage and no longer on the disk. */
+/** Searches by timestamp in the records that are in tiered storage and no longer on the disk. */
 
 import type { StoreReader } from "./read_memory.ts";
 import type { Long } from "../../../common/core/bytes/long.ts";

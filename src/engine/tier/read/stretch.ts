@@ -1,5 +1,5 @@
 /**
- * A `Stretch` is a range of consecutive, complete and verified batches that was loaded from remote storage into memory.
+ * A `Stretch` is a range of consecutive, complete and verified batches that was loaded from tiered storage into memory.
  */
 
 import type { TxnIndexEntry } from "../../log/inspect/index_entries.ts";

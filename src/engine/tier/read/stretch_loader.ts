@@ -39,7 +39,7 @@ export interface StretchLoaderParts extends StoredIndexesParts {
   readonly log: () => PartitionLog;
   /**
    * Returns the stored segments that serve reads, each with the offset range that it serves. Rejects with StoreError if
-   * the store cannot be listed.
+   * the object store cannot be listed.
    */
   readonly inForce: () => Promise<readonly SegmentInForce[]>;
 }
@@ -195,7 +195,7 @@ export class StretchLoader {
     { from, to }: StretchPlace,
   ): AsyncGenerator<TxnIndexEntry> {
     // Takes the local log's aborted transactions first, although they are yielded last. The log may delete segments
-    // while this method waits for remote storage, and their transactions would then be missed.
+    // while this method waits for tiered storage, and their transactions would then be missed.
     const log = this.#parts.log();
     const local = abortedTransactions(log, Math.max(parts.at(-1)!.to, log.logStartOffset), { endOffset: to });
     for (const [index, part] of parts.entries()) {

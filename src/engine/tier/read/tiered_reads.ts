@@ -1,5 +1,5 @@
 /**
- * Serves reads of one partition's records from remote storage without blocking.
+ * Serves reads of one partition's records from tiered storage without blocking.
  *
  * If the records are not in memory, a read returns "coming" and starts loading them in the background. A callback
  * reports when they have arrived. The next range of records is also loaded in advance.
@@ -13,9 +13,9 @@ import type { Stretch } from "./stretch.ts";
 import { LONG_STRETCH_BYTES, STRETCH_BYTES, type StretchLoader } from "./stretch_loader.ts";
 
 /**
- * The result of a read from remote storage. It is either batches, or one of these values:
+ * The result of a read from tiered storage. It is either batches, or one of these values:
  * - "coming": the records are being loaded.
- * - "failed": the read from remote storage has failed.
+ * - "failed": the read from tiered storage has failed.
  * - "on-disk": the next records are at the start of the local log.
  */
 export type TieredRead = TieredBatches | "coming" | "failed" | "on-disk";
@@ -36,9 +36,9 @@ export interface TieredReadsParts {
   readonly memory: ReadMemory;
   readonly clock: Clock;
   /**
-   * Returns the offset at which reads from remote storage must end, which is the local log start offset.
+   * Returns the offset at which reads from tiered storage must end, which is the local log start offset.
    *
-   * Later records must be read from the local log, even if remote storage has them too. The reason is that a new leader
+   * Later records must be read from the local log, even if tiered storage has them too. The reason is that a new leader
    * may not know yet that these records are committed.
    */
   readonly endOffset: () => number;
@@ -47,10 +47,13 @@ export interface TieredReadsParts {
   readonly onFailed: (error: StoreError) => void;
 }
 
-/** After a read from the store fails, further reads fail immediately for this long. Then the store is tried again. */
+/**
+ * After a read from the object store fails, further reads fail immediately for this long. Then the object store is
+ * tried again.
+ */
 const RETRY_MS = 1_000;
 
-/** Counts the reads from the store since the broker became the partition's leader. */
+/** Counts the reads from the object store since the broker became the partition's leader. */
 export interface ReadCounts {
   readonly fetches: number;
   readonly fetchedBytes: number;
@@ -110,7 +113,7 @@ export class TieredReads {
     return { bytes, release, abortedBetween: (from, to) => stretch.abortedBetween(from, to) };
   }
 
-  /** Returns the range of batches that holds `offset`, from memory or from the store. Throws StoreError. */
+  /** Returns the range of batches that holds `offset`, from memory or from the object store. Throws StoreError. */
   async stretchAt(offset: number, byteLength?: number): Promise<Stretch> {
     const held = this.#find(offset);
     if (held === undefined) return await this.#load(offset, byteLength);

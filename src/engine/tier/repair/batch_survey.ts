@@ -1,6 +1,6 @@
 /**
- * Reads and verifies all batches of a segment in remote storage, and collects the data for its manifest and indexes.
- * Used to repair a segment, and to verify an upload that the store has not verified. It writes nothing.
+ * Reads and verifies all batches of a segment in tiered storage, and collects the data for its manifest and indexes.
+ * Used to repair a segment, and to verify an upload that the object store has not verified. It writes nothing.
  */
 
 import { type Long, toNumber } from "../../../common/core/bytes/long.ts";
@@ -30,8 +30,8 @@ export interface SurveyedSegment {
    */
   readonly sizeBytes: number;
   /**
-   * True if the segment's manifest has just been read. The store then already knows how the segment is compressed or
-   * encrypted.
+   * True if the segment's manifest has just been read. The object store then already knows how the segment is
+   * compressed or encrypted.
    */
   readonly hasManifest: boolean;
 }

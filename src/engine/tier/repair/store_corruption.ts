@@ -47,7 +47,7 @@ interface StoreCorruptionParts {
 export interface TierState {
   readonly log: PartitionLog;
   readonly inForce: readonly SegmentInForce[];
-  /** The offsets that should still exist, but are neither in remote storage nor on the local disk. */
+  /** The offsets that should still exist, but are neither in tiered storage nor on the local disk. */
   readonly missing: readonly OffsetRange[];
 }
 
@@ -244,7 +244,7 @@ async function readManifest(
 
 /**
  * Finds the commit or abort markers of the transactions that are still open at the end of the segment. Reads the log
- * from `offset` on, first from remote storage and then from the local disk.
+ * from `offset` on, first from tiered storage and then from the local disk.
  */
 async function findMarkers(
   survey: BatchSurvey,
@@ -266,7 +266,8 @@ async function findMarkers(
 }
 
 // Records an operator's decision to accept the loss of missing records. An empty segment is stored in place of the
-// records. It looks like a segment that compaction has emptied, so every reader of the store skips these offsets.
+// records. It looks like a segment that compaction has emptied, so every reader of the object store skips these
+// offsets.
 
 interface LossParts {
   readonly store: ObjectStore;

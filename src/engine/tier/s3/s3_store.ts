@@ -40,7 +40,7 @@ export class S3Store implements ObjectStore {
   /** False once DeleteObjects has removed nothing where single requests have succeeded. */
   #hasBatchDelete = true;
 
-  /** If `housekeeping` is not given, the store neither lists nor aborts unfinished multipart uploads. */
+  /** If `housekeeping` is not given, the object store neither lists nor aborts unfinished multipart uploads. */
   constructor(client: S3Client, prefix: string, housekeeping: HousekeepingParts | null) {
     this.#client = client;
     this.#prefix = prefix;
@@ -221,7 +221,7 @@ export class S3Store implements ObjectStore {
 }
 
 export interface BucketSettings {
-  /** The location of the store, in the form `s3://BUCKET/PREFIX`. */
+  /** The location of the object store, in the form `s3://BUCKET/PREFIX`. */
   readonly url: string;
   /**
    * The bucket's region. If it is null, the region comes from the AWS profile, or else from Amazon's default. A null

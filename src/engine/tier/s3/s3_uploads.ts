@@ -191,7 +191,7 @@ export function versionOfEtag(etag: string): string {
   return etag.replaceAll('"', "");
 }
 
-/** The listing of uploads gets only one attempt and a short timeout, because reads from remote storage wait for it. */
+/** The listing of uploads gets only one attempt and a short timeout, because reads from tiered storage wait for it. */
 const LISTING = { tries: 1, timeoutMs: 5_000 };
 /** How long the listing of uploads is paused after a failure. */
 const PAUSE_MS = 3_600_000;

@@ -16,12 +16,12 @@ const MAX_RANGE_BYTES = 2 * 1024 * 1024;
 
 interface CachedStoreParts {
   readonly store: ObjectStore;
-  /** The local disk cache for batches; null if reading from the store is as fast as reading from the cache. */
+  /** The local disk cache for batches; null if reading from the object store is as fast as reading from the cache. */
   readonly batches: ReadCache | null;
   readonly indexes: ReadCache;
   /** The buffer pool for ranges of batches. A buffer is reused after both the cache and the caller have released it. */
   readonly buffers: ReadBuffers;
-  /** Called with the number of batch bytes that were read from the store. */
+  /** Called with the number of batch bytes that were read from the object store. */
   readonly onRead: (bytes: number) => void;
 }
 
@@ -113,8 +113,8 @@ interface ReadCacheParts {
 }
 
 /**
- * A cache of the store on the local disk: one file, used as a ring, so that the oldest entries are evicted first. It
- * begins empty, and is turned off when the disk fails.
+ * A cache of the object store on the local disk: one file, used as a ring, so that the oldest entries are evicted
+ * first. It begins empty, and is turned off when the disk fails.
  */
 export class ReadCache {
   readonly #parts: ReadCacheParts;

@@ -6,8 +6,8 @@
  * Without this check, an unmounted folder or a wrong bucket would look like an empty store. Stored records would seem
  * lost. New segments would be uploaded to the wrong place and then deleted locally.
  *
- * Each node remembers the store in which it found the marker. After any node of the cluster has found the marker, a
- * store without the marker is rejected.
+ * Each node remembers the object store in which it found the marker. After any node of the cluster has found the
+ * marker, a store without the marker is rejected.
  */
 
 import { DiskError } from "../../../common/platform/disk.ts";
@@ -55,7 +55,7 @@ export interface MarkedStoreParts {
   readonly note: StoreNote;
   /** Returns the reason why this node must not create the cluster marker; null if it may. */
   readonly whyNotMark: () => Pick<StoreError, "message" | "isLocal"> | null;
-  /** Called when this node finds its cluster's marker object in the store for the first time. */
+  /** Called when this node finds its cluster's marker object in the object store for the first time. */
   readonly onNoted: () => void;
 }
 
@@ -63,7 +63,7 @@ export class MarkedStore extends StoreLayer {
   readonly #parts: MarkedStoreParts;
   readonly #isFolder: boolean;
   readonly #markerKey: string;
-  /** Whether this process has found the cluster marker in the store. */
+  /** Whether this process has found the cluster marker in the object store. */
   #isFound = false;
   #checking: Promise<void> | null = null;
 
@@ -80,7 +80,7 @@ export class MarkedStore extends StoreLayer {
 
   /**
    * Reads an object. If the object is not found in a directory, checks that the cluster's marker object still exists.
-   * If the marker is missing too, the store is unmounted or is the wrong store, so the object is not reported as
+   * If the marker is missing too, the object store is unmounted or is the wrong store, so the object is not reported as
    * missing.
    */
   override async get(key: string, range?: ObjectRange, into?: Uint8Array): Promise<Uint8Array> {

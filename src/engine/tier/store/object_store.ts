@@ -26,7 +26,7 @@ export class CorruptObjectError extends StoreError {
   }
 }
 
-/** The content of an object to upload. The store reads it in order, and may start again from the beginning. */
+/** The content of an object to upload. The object store reads it in order, and may start again from the beginning. */
 export interface ObjectContent {
   readonly byteLength: number;
   /**
@@ -64,8 +64,8 @@ export const OBJECTS_PER_REMOVAL = 1_000;
 
 export interface ObjectStore {
   /**
-   * Stores an object; resolves when it is durable. Resolves with the object's version only if the store is known to have
-   * verified the content against checksums.
+   * Stores an object; resolves when it is durable. Resolves with the object's version only if the object store is known
+   * to have verified the content against checksums.
    */
   put(key: string, content: ObjectContent): Promise<string | void>;
   /** The version of an object that is not empty. It changes when the content is replaced. Null if it is unknown. */
@@ -73,8 +73,8 @@ export interface ObjectStore {
   /**
    * Returns exactly the bytes of `range`, or the whole object if `range` is omitted.
    *
-   * `into` is an optional buffer with the same length as `range`. The store may fill and return that buffer instead of
-   * allocating a new one.
+   * `into` is an optional buffer with the same length as `range`. The object store may fill and return that buffer
+   * instead of allocating a new one.
    */
   get(key: string, range?: ObjectRange, into?: Uint8Array): Promise<Uint8Array>;
   /** The objects whose keys begin with `prefix`, which ends with a slash. */

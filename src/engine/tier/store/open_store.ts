@@ -14,7 +14,7 @@ import type { BucketSettings } from "../s3/s3_store.ts";
 
 const KEY_PAIRS = "rsm.config.encryption.key.pairs";
 
-/** The settings of remote storage. Besides an S3 URL, `url` may be `file:///DIRECTORY`. */
+/** The settings of tiered storage. Besides an S3 URL, `url` may be `file:///DIRECTORY`. */
 export interface StoreSettings extends BucketSettings {
   /** The PEM file with further certificate authorities for the endpoint. */
   readonly caFile: string | null;
@@ -33,8 +33,8 @@ export interface KeyPairFiles {
 /**
  * Opens the configured store.
  *
- * If `logger` is given, the store also cleans up unfinished uploads, and logs failures of that cleanup. Only a node
- * that writes to the store should pass a logger.
+ * If `logger` is given, the object store also cleans up unfinished uploads, and logs failures of that cleanup. Only a
+ * node that writes to the object store should pass a logger.
  */
 export async function openStore(
   settings: StoreSettings,

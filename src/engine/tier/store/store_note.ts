@@ -1,5 +1,5 @@
 /**
- * Saves three facts about remote storage in a node's data directory:
+ * Saves three facts about tiered storage in a node's data directory:
  * - The storage URL, so that the node can detect when the configured URL is changed or removed.
  * - The cluster's terms, which distinguish the cluster from its restored copies (see core/store_terms.ts).
  * - The data directory's absolute path, which distinguishes the directory from a copy on the same machine.
@@ -35,7 +35,7 @@ export class StoreNote {
   #url: string | null;
   #terms: readonly string[];
 
-  /** Reads the saved remote storage URL and controller terms from a data directory. Throws `DiskError`. */
+  /** Reads the saved tiered storage URL and controller terms from a data directory. Throws `DiskError`. */
   constructor(disk: NoteDisk, directory: string) {
     this.#disk = disk;
     this.path = join(directory, ".sluice_remote_storage");
@@ -53,21 +53,21 @@ export class StoreNote {
     this.#terms = lines.filter(isTerm);
   }
 
-  /** The URL of the remote storage that this node last used; null if it has never used any. */
+  /** The URL of the tiered storage that this node last used; null if it has never used any. */
   get url(): string | null {
     return this.#url;
   }
 
   /**
    * The last saved list of the cluster's controller terms (see core/store_terms.ts). This node's logs depend on objects
-   * that were written to remote storage during these terms.
+   * that were written to tiered storage during these terms.
    */
   get terms(): readonly string[] {
     return this.#terms;
   }
 
   /**
-   * True if the data directory had a different path when the node last wrote to remote storage. This directory may then
+   * True if the data directory had a different path when the node last wrote to tiered storage. This directory may then
    * be a copy.
    */
   get isElsewhere(): boolean {
@@ -80,7 +80,7 @@ export class StoreNote {
   /**
    * Saves the cluster's controller terms (see core/store_terms.ts). Throws `DiskError`.
    *
-   * Set `hasWritten` if the node has written to remote storage. The method then also saves the path of the data
+   * Set `hasWritten` if the node has written to tiered storage. The method then also saves the path of the data
    * directory, so that {@link isElsewhere} can detect a copy of the directory.
    */
   writeTerms(terms: readonly string[], { hasWritten }: { readonly hasWritten: boolean }): Promise<void> {
@@ -93,7 +93,7 @@ export class StoreNote {
   }
 
   /**
-   * Saves the URL of the remote storage, and resolves when it is durable. The node uses the storage only after that.
+   * Saves the URL of the tiered storage, and resolves when it is durable. The node uses the storage only after that.
    */
   async write(url: string): Promise<void> {
     if (url === this.#url) return;

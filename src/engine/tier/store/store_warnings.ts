@@ -1,4 +1,4 @@
-/** Logs the failures of work on remote storage that is retried. */
+/** Logs the failures of work on tiered storage that is retried. */
 
 import type { LogFields } from "../../../common/core/logger.ts";
 import {

@@ -1,5 +1,5 @@
 /**
- * Backs up cluster data to remote storage. Together with the segments, this data is enough to rebuild a lost cluster.
+ * Backs up cluster data to tiered storage. Together with the segments, this data is enough to rebuild a lost cluster.
  * - The live broker with the lowest id copies the metadata.
  * - Group coordinators copy the committed offsets, and share coordinators the state of jobs.
  * - Partition leaders copy the schemas and the end offsets. After a rebuild, the end offsets show which records were

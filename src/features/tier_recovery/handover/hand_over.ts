@@ -1,8 +1,8 @@
 /**
- * Prepares the directories of a stopped node for Apache Kafka, so that Kafka finds the records in remote storage. It
+ * Prepares the directories of a stopped node for Apache Kafka, so that Kafka finds the records in tiered storage. It
  * writes two things that Kafka needs and Sluice does not maintain:
  * - The list of remote segments, in the topic `__remote_log_metadata`.
- * - Checkpoint files that also cover the records in remote storage.
+ * - Checkpoint files that also cover the records in tiered storage.
  *
  * The handover removes nothing, and runs all checks before its first write.
  */
@@ -59,7 +59,7 @@ interface Handover {
   readonly store: ObjectStore;
 }
 
-/** A partition that has segments in remote storage, together with its local log. */
+/** A partition that has segments in tiered storage, together with its local log. */
 interface PartitionToHandOver {
   readonly stored: StoredPartition;
   readonly log: PartitionLog;
@@ -174,8 +174,8 @@ function logOf(logs: LogManager, topic: string, index: number): PartitionLog {
 }
 
 /**
- * Finds the local log of a stored partition. Throws if some offsets are neither in the store nor in the log, because
- * Kafka's consumers could not read past the gap.
+ * Finds the local log of a stored partition. Throws if some offsets are neither in the object store nor in the log,
+ * because Kafka's consumers could not read past the gap.
  */
 function withLocalLog(stored: StoredPartition, logs: LogManager): PartitionToHandOver {
   const log = logOf(logs, stored.topic, stored.index);
@@ -228,8 +228,8 @@ function append(log: PartitionLog, values: readonly Uint8Array[]): void {
 }
 
 /**
- * Rewrites two checkpoint files, so that they also cover the records in remote storage:
- * - The log start offset checkpoint, because Kafka expects the log to start at the first record in remote storage.
+ * Rewrites two checkpoint files, so that they also cover the records in tiered storage:
+ * - The log start offset checkpoint, because Kafka expects the log to start at the first record in tiered storage.
  * - The leader epoch checkpoint, because Kafka finds the remote segment of an offset by the offset's leader epoch.
  */
 async function extendCheckpoints(places: readonly PartitionToHandOver[], disk: Disk): Promise<void> {
@@ -249,7 +249,7 @@ async function extendCheckpoints(places: readonly PartitionToHandOver[], disk: D
   }
 }
 
-/** Returns the leader epochs of the records in remote storage, followed by those of the local log. */
+/** Returns the leader epochs of the records in tiered storage, followed by those of the local log. */
 function allEpochs({ stored, log }: PartitionToHandOver): LeaderEpochCache {
   const epochs = new LeaderEpochCache();
   for (const { segment, to } of stored.inForce) {
@@ -262,8 +262,8 @@ function allEpochs({ stored, log }: PartitionToHandOver): LeaderEpochCache {
   return epochs;
 }
 
-// Updates `__remote_log_metadata`, the topic in which Kafka lists the segments in remote storage (KIP-405). A running
-// Sluice cluster does not write this topic, because it uses manifest objects in remote storage instead. So the topic
+// Updates `__remote_log_metadata`, the topic in which Kafka lists the segments in tiered storage (KIP-405). A running
+// Sluice cluster does not write this topic, because it uses manifest objects in tiered storage instead. So the topic
 // must be brought up to date before a Kafka cluster takes over.
 
 const CATALOGUE_TOPIC = "__remote_log_metadata";

@@ -1,4 +1,4 @@
-/** Sets up a read-only node on its first start. Such a node serves the remote storage of another cluster. */
+/** Sets up a read-only node on its first start. Such a node serves the tiered storage of another cluster. */
 
 import type { BrokerConfig } from "../../../common/config/broker_config.ts";
 import { UsageError } from "../../../common/core/errors.ts";
@@ -13,8 +13,8 @@ import { findCluster } from "./stored_cluster.ts";
 import { storedSnapshot } from "./stored_snapshot.ts";
 
 /**
- * Builds the node's data directory from remote storage, unless it already exists. Throws {@link UsageError} if the
- * store has no cluster. Also throws `StoreError` and `DiskError`.
+ * Builds the node's data directory from tiered storage, unless it already exists. Throws {@link UsageError} if the
+ * object store has no cluster. Also throws `StoreError` and `DiskError`.
  */
 export async function beginFollowing(
   config: BrokerConfig,

@@ -1,4 +1,4 @@
-/** Reads the state of a cluster from its remote storage alone, without any of its nodes. */
+/** Reads the state of a cluster from its tiered storage alone, without any of its nodes. */
 
 import type { Long } from "../../../common/core/bytes/long.ts";
 import { DecodeError, UsageError } from "../../../common/core/errors.ts";
@@ -55,8 +55,8 @@ export interface StoredCluster {
   /** The time of the most recent backup, in Unix milliseconds. Segment uploads are not considered. */
   readonly copiedMs: number;
   /**
-   * Identifies the objects of the cluster that last wrote to the store. It lists that cluster's controller terms (see
-   * history.ts). An object from any other term is ignored, because another cluster with the same id wrote it.
+   * Identifies the objects of the cluster that last wrote to the object store. It lists that cluster's controller terms
+   * (see history.ts). An object from any other term is ignored, because another cluster with the same id wrote it.
    */
   readonly history: History;
   readonly partitions: readonly RecoveredPartition[];
@@ -72,11 +72,11 @@ export interface StoredCluster {
   readonly positions: ReadonlyMap<number, Uint8Array>;
   /** The same for the state of the jobs of share groups, and `__share_group_state`. */
   readonly shares: ReadonlyMap<number, Uint8Array>;
-  /** The record batches of the schema registry's topic; null if the store has no backup of that topic. */
+  /** The record batches of the schema registry's topic; null if the object store has no backup of that topic. */
   readonly schemas: Uint8Array | null;
   /** The end offset of each partition at the last backup, by {@link partitionKey}. */
   readonly ends: ReadonlyMap<string, number>;
-  /** The newest leader epochs found in the store, by {@link partitionKey}. The metadata may have older ones. */
+  /** The newest leader epochs found in the object store, by {@link partitionKey}. The metadata may have older ones. */
   readonly leaderEpochs: ReadonlyMap<string, number>;
 }
 
@@ -91,15 +91,15 @@ const FOLDERS = {
   [SCHEMAS_TOPIC]: schemasFolder,
 };
 
-/** How many topics are read from the store at the same time. The same limit applies separately to partitions. */
+/** How many topics are read from the object store at the same time. The same limit applies separately to partitions. */
 const PARALLEL_READS = 8;
 
 /**
- * Reads the state of a cluster from remote storage, without downloading the records of complete segments. If several
- * clusters share the store, `wanted` selects one by id.
+ * Reads the state of a cluster from tiered storage, without downloading the records of complete segments. If several
+ * clusters share the object store, `wanted` selects one by id.
  *
  * Throws {@link UsageError} if there is no such cluster, `DecodeError` for a corrupt object, and `StoreError` if the
- * store fails.
+ * object store fails.
  */
 export async function findCluster(
   store: ObjectStore,
@@ -164,7 +164,7 @@ async function readSnapshot(store: ObjectStore, key: string) {
 
 /**
  * Builds a cluster's `History`, the list of its controller terms, from the term ids in the names of its objects. All
- * the given objects then count as the cluster's own. Used if the store has no saved history.
+ * the given objects then count as the cluster's own. Used if the object store has no saved history.
  */
 function historyOfObjects(
   backups: readonly StoredObject[],
@@ -262,7 +262,7 @@ async function readEnds(store: ObjectStore, objects: readonly StoredObject[]): P
   return ends;
 }
 
-// Determines, from remote storage alone, which records of a partition a rebuilt cluster recovers, which offsets are
+// Determines, from tiered storage alone, which records of a partition a rebuilt cluster recovers, which offsets are
 // missing, and which transactions were left open. It only reads.
 
 interface RecoveredPartition extends StoredPartition {
@@ -274,7 +274,7 @@ interface RecoveredPartition extends StoredPartition {
   /** Whether the partition's last segment shows that transactional producers have written to it. */
   readonly hasTransactions: boolean;
   /**
-   * The transactions whose commit or abort marker never reached remote storage. Consumers will see their records as
+   * The transactions whose commit or abort marker never reached tiered storage. Consumers will see their records as
    * committed.
    */
   readonly cutTransactions: readonly CutTransaction[];

@@ -59,8 +59,8 @@ export interface TableOptions extends AnyOptions {
   /** The name suffix of the table's store. */
   readonly kind: string;
   /**
-   * Whether the table always has a state store. If false, the store is created only if an operator needs to look up
-   * rows.
+   * Whether the table always has a state store. If false, the state store is created only if an operator needs to look
+   * up rows.
    */
   readonly isKept: boolean;
   /** The source topic. Set only if its records have exactly the same bytes as the rows of this table. */
@@ -71,7 +71,8 @@ export interface TableOptions extends AnyOptions {
 export function tableOf(made: Parts, { kind, isKept, ...options }: TableOptions): TableParts {
   const serdes = chosenSerdes(options, made);
   // Reserves a store name even if this table needs no store. Default store names are numbered in order. Without the
-  // reservation, a later application version that does need the store would change the names of all following stores.
+  // reservation, a later application version that does need the state store would change the names of all following
+  // stores.
   const store = storeFor({ ...made, ...serdes }, kind, options);
   const state: TableState = { store: null, sendsPrevious: false };
   const hasVersions = options.history !== undefined;

@@ -79,7 +79,7 @@ export class Commits {
 
   /**
    * Updates a task's changelog positions and writes a checkpoint if one is due. Call it right after a commit, when the
-   * stores hold exactly the committed state.
+   * state stores hold exactly the committed state.
    */
   async #checkpoint({ local, subtopology, task: { partition } }: RunningTask): Promise<void> {
     for (const { changelog: { topic } } of subtopology.stores) {

@@ -472,7 +472,7 @@ async function unprocessedIn(
   return `${unread > 0 ? "up to " : ""}${counted(count + unread, "unprocessed record")}`;
 }
 
-/** Describes the stores with rows whose keys would get their partitions in another way than before. */
+/** Describes the state stores with rows whose keys would get their partitions in another way than before. */
 async function movedKeys(
   cluster: Cluster,
   { former, stores, positions }: Versions,

@@ -1,7 +1,7 @@
 /**
- * The stores of a task in this instance, and their positions in the changelogs. The disk holds only committed state.
- * Changes become permanent on disk at a checkpoint, and a checkpoint is written only right after a commit, or after
- * committed changelog records were restored.
+ * The state stores of a task in this instance, and their positions in the changelogs. The disk holds only committed
+ * state. Changes become permanent on disk at a checkpoint, and a checkpoint is written only right after a commit, or
+ * after committed changelog records were restored.
  */
 
 import type { Cluster } from "../../../client/cluster.ts";
@@ -34,15 +34,15 @@ export interface StateParts {
   readonly cluster: Cluster;
   readonly topology: Topology;
   readonly memory: StateMemory;
-  /** The directory of the stores on disk; null if the stores are kept in memory. */
+  /** The directory of the state stores on disk; null if the state stores are kept in memory. */
   readonly directory: StateDirectory | null;
   readonly limits: TopicLimits;
 }
 
 interface Checkpoint extends StateSummary {
   /**
-   * Identifies what the checkpoint belongs to: the format version, the stores, their layouts, and the topic ids of
-   * their changelogs.
+   * Identifies what the checkpoint belongs to: the format version, the state stores, their layouts, and the topic ids
+   * of their changelogs.
    */
   readonly identity: string;
   readonly positions: readonly (readonly [topic: string, offset: number])[];
@@ -83,7 +83,7 @@ export class LocalState {
     });
   }
 
-  /** Loads the last checkpoint, if it is usable. Called before the stores get a record. */
+  /** Loads the last checkpoint, if it is usable. Called before the state stores get a record. */
   open(): Promise<void> {
     return this.#opening ??= this.#open().catch((error) => {
       this.#opening = null;
@@ -96,7 +96,7 @@ export class LocalState {
     this.#disk?.summaries.get(SUMMARY_KEY);
   }
 
-  /** Writes a checkpoint if one is due. The stores must match {@link positions} exactly. */
+  /** Writes a checkpoint if one is due. The state stores must match {@link positions} exactly. */
   async checkpoint({ isForced = false }: { readonly isForced?: boolean } = {}): Promise<void> {
     const { clock } = this.#parts.cluster.options;
     const startMs = clock.monotonicMs();
@@ -165,8 +165,8 @@ export class LocalState {
     return checkpoint.positions.every(([topic, offset], index) => {
       if (offset < starts[index]! || offset > ends[index]!) return false;
       // Rejects a checkpoint that is older than `delete.retention.ms`, if the changelog has newer records. Compaction
-      // may have removed tombstones among those records, and the store would then keep deleted rows. The `+ 1` skips
-      // the marker of the last transaction.
+      // may have removed tombstones among those records, and the state store would then keep deleted rows. The `+ 1`
+      // skips the marker of the last transaction.
       return !(ends[index]! > offset + 1 && ageMs > limits.tombstonesKeptMs(topic));
     });
   }

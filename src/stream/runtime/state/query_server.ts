@@ -1,5 +1,5 @@
 /**
- * Responds to queries of the stores of an instance, with their committed rows.
+ * Responds to queries of the state stores of an instance, with their committed rows.
  *
  * Queries and responses travel through the application's query topic. Every instance reads each query, and responds for
  * its own active tasks and global tables; the client combines the responses.
@@ -52,7 +52,10 @@ interface QueryParts {
   readonly instanceName: string;
   /** Returns the number of tasks of a subtopology that has stores. */
   taskCountOf(subtopology: Subtopology): number;
-  /** Calls `read` while the stores hold only committed state. Resolves with null if the stores cannot be read now. */
+  /**
+   * Calls `read` while the state stores hold only committed state. Resolves with null if the state stores cannot be
+   * read now.
+   */
   readCommitted<T>(read: (tasks: readonly RunningTask[], globals: GlobalTables) => T): Promise<T | null>;
 }
 
@@ -100,7 +103,7 @@ export class QueryServer {
 
   /**
    * Responds to a query of this process without the query topic. Resolves with null if other instances may have rows
-   * for it, or if the stores cannot be read now.
+   * for it, or if the state stores cannot be read now.
    */
   async findHere(query: StoreQuery): Promise<PlacedRow[] | null> {
     const response = await this.#parts.readCommitted((tasks, globals) =>

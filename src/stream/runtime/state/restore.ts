@@ -1,4 +1,4 @@
-/** Restores the stores of a task from their changelogs, up to the last commit. */
+/** Restores the state stores of a task from their changelogs, up to the last commit. */
 
 import { topicConfigValues } from "../../../client/admin/configs.ts";
 import type { Cluster } from "../../../client/cluster.ts";
@@ -49,7 +49,7 @@ async function restoreStore(
     (await findOffsets(cluster, [place], { timestamp: EARLIEST }))[0]!;
   if (start > end) {
     // The local store is ahead of the changelog. This error makes the instance restart from its last commit, discard
-    // the store, and restore it from the start of the changelog.
+    // the state store, and restore it from the start of the changelog.
     throw new BrokerError(
       `cannot restore ${topic}-${partition} from offset ${start}`,
       ErrorCode.OFFSET_OUT_OF_RANGE,
@@ -65,7 +65,8 @@ async function restoreStore(
   }
   local.positions.set(topic, start);
   let count = 0;
-  // The stores of a task that is no longer assigned are closed, so restoring more records into them would leak memory.
+  // The state stores of a task that is no longer assigned are closed, so restoring more records into them would leak
+  // memory.
   const reader = new RangeReader(cluster, place, {
     from: start,
     to: end,
@@ -87,9 +88,10 @@ async function restoreStore(
 
 // Fills a table's store by reading the source topic up to the task's current offset.
 //
-// This is needed when the task has already read rows that are not in the store's changelog. That happens in two cases:
+// This is needed when the task has already read rows that are not in the state store's changelog. That happens in two
+// cases:
 // - A new version of the application adds a store to a table that had none.
-// - An earlier release of Sluice kept the store without a changelog.
+// - An earlier release of Sluice kept the state store without a changelog.
 
 interface FilledTable {
   readonly name: string;
@@ -143,8 +145,8 @@ export class TableFill {
   }
 
   /**
-   * Called before a commit. Marks the changelogs as complete up to the task's current offsets, unless the stores are
-   * still being filled from their source topics.
+   * Called before a commit. Marks the changelogs as complete up to the task's current offsets, unless the state stores
+   * are still being filled from their source topics.
    */
   onFlush(): void {
     if (this.#isDone) { for (const { input, logged } of this.#tables) logged.ms = input.offset; }

@@ -27,7 +27,7 @@ const LIST_OFFSETS_TIMEOUT_MS = 1_000;
 /** A changelog partition that a standby replica reads. */
 interface Changelog extends TopicPartition {
   readonly copy: Following;
-  /** The store that is restored from this changelog. */
+  /** The state store that is restored from this changelog. */
   readonly store: string;
   /** The changelog partition's end offset when it was last looked up. */
   end: number;

@@ -98,8 +98,8 @@ export async function hasCommittedRecord(cluster: Cluster, topic: string): Promi
 }
 
 /**
- * Describes the stores in which an earlier release has kept a key with an integer from 2^53 on. That release rounded
- * such a key, so the exact key would start a new row. Only the descriptions of those releases lack a `route`.
+ * Describes the state stores in which an earlier release has kept a key with an integer from 2^53 on. That release
+ * rounded such a key, so the exact key would start a new row. Only the descriptions of those releases lack a `route`.
  */
 export async function roundedKeys(cluster: Cluster, former: readonly KnownStore[]): Promise<string[]> {
   const problems: string[] = [];
@@ -125,7 +125,9 @@ async function firstRoundedKeyIn(cluster: Cluster, topic: string): Promise<strin
   return undefined;
 }
 
-/** Describes the stores that keep their rows forever, although retention deletes records from their changelogs. */
+/**
+ * Describes the state stores that keep their rows forever, although retention deletes records from their changelogs.
+ */
 export async function retentionLosses(cluster: Cluster, changelogs: readonly Changelog[]): Promise<string[]> {
   const topics = changelogs.filter(({ retentionMs }) => retentionMs === null).map(({ topic }) => topic);
   return [...await topicConfigValues(cluster, topics, "cleanup.policy")].filter(([, policy]) =>

@@ -58,7 +58,7 @@ export class StateDirectory {
     );
   }
 
-  /** Removes the stores that an application has below a root, except those of running instances. */
+  /** Removes the state stores that an application has below a root, except those of running instances. */
   static clear(root: string, applicationId: string, disk: Disk): void {
     const path = directoryOf(root, applicationId);
     for (const { name, isDirectory } of disk.exists(path) ? disk.list(path) : []) {

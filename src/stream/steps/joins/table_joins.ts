@@ -113,7 +113,7 @@ export const joiningTables =
     });
   };
 
-/** Stores the joined rows. If the sides are related, only the store knows the former result. */
+/** Stores the joined rows. If the sides are related, only the state store knows the former result. */
 export const merging = (state: TableState, isRelated: boolean): MakeStep => (task, next) => {
   if (state.store === null) return next;
   const rows = task.store(state.store);

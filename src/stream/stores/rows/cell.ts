@@ -61,7 +61,8 @@ export class ValueCodec<V> {
   }
 
   /**
-   * Serializes a value into the form that the store keeps. Returns null for null or undefined, which means a removal.
+   * Serializes a value into the form that the state store keeps. Returns null for null or undefined, which means a
+   * removal.
    */
   heldOf(value: V | null): Held | null {
     if (value === null || value === undefined) return null;
@@ -74,8 +75,8 @@ export class ValueCodec<V> {
   }
 
   /**
-   * Converts a changelog value into the form that the store keeps. Returns null for a tombstone or a JSON null. Throws
-   * if the serde cannot read the bytes.
+   * Converts a changelog value into the form that the state store keeps. Returns null for a tombstone or a JSON null.
+   * Throws if the serde cannot read the bytes.
    */
   restored(bytes: Uint8Array | null): Held | null {
     if (bytes === null) return null;

@@ -1,8 +1,10 @@
-/** The memory that the stores of a process share. */
+/** The memory that the state stores of a process share. */
 
 import { TaskError } from "../../../common/serdes/schemas.ts";
 
-/** Thrown when the stores exceed their shared memory limit. It ends the task, because continuing would lose rows. */
+/**
+ * Thrown when the state stores exceed their shared memory limit. It ends the task, because continuing would lose rows.
+ */
 export class StateMemoryError extends TaskError {
   override readonly name = "StateMemoryError";
 }

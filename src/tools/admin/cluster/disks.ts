@@ -25,7 +25,7 @@ import {
   struct,
   withDefault,
 } from "../schema.ts";
-import { remoteStorage } from "../topics/partitions.ts";
+import { tieredStorage } from "../topics/partitions.ts";
 import { checkBrokers, leftOutText, otherBrokers, runningBrokers } from "./brokers.ts";
 import { diskLosses } from "./disk_limits.ts";
 import { force, refuseLosses } from "./move_losses.ts";
@@ -46,7 +46,7 @@ const storedReplica = struct({
     cleanBytes: nullable(integer()),
     dirtyBytes: nullable(integer()),
   }, { description: "Only from Sluice brokers, on request." })),
-  remote: nullable(remoteStorage),
+  remote: nullable(tieredStorage),
 });
 export type StoredReplica = Infer<typeof storedReplica>;
 

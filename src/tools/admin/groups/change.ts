@@ -157,7 +157,9 @@ function isRepartitionTopic({ groupId, internalTopics }: GroupDescription, topic
     (topic.startsWith(`${groupId}-`) && topic.endsWith("-repartition"));
 }
 
-/** Plans the deletion of a group. `deletesStores` says that the same plan deletes the stores of its application. */
+/**
+ * Plans the deletion of a group. `deletesStores` says that the same plan deletes the state stores of its application.
+ */
 export async function planGroupDeletion(
   cluster: Cluster,
   group: string,

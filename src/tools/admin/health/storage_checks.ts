@@ -1,4 +1,4 @@
-/** The checks of `sluice doctor` for logs, disks and remote storage. */
+/** The checks of `sluice doctor` for logs, disks and tiered storage. */
 
 import type { LogDirDescription } from "../../../client/admin/cluster.ts";
 import { corruptReplicas } from "../../../client/admin/losses.ts";
@@ -19,7 +19,7 @@ export function storageFindings(dirs: readonly LogDirDescription[], overview: Cl
     ...restoredLeaders(dirs),
     ...disks(dirs, overview),
     ...strays(dirs),
-    ...remoteStorage(dirs),
+    ...tieredStorage(dirs),
   ];
 }
 
@@ -134,8 +134,8 @@ function strays(dirs: readonly LogDirDescription[]): Finding[] {
   });
 }
 
-/** Checks the uploads to remote storage. Returns no findings if no partition uses remote storage. */
-function remoteStorage(dirs: readonly LogDirDescription[]): Finding[] {
+/** Checks the uploads to tiered storage. Returns no findings if no partition uses tiered storage. */
+function tieredStorage(dirs: readonly LogDirDescription[]): Finding[] {
   const check = "remote storage";
   const tiered = dirs.flatMap(({ replicas }) => replicas).filter(({ remote }) => remote !== null);
   if (tiered.length === 0) return [];

@@ -11,7 +11,7 @@ import { boolean, type Infer, integer, list, named, nullable, string, struct } f
 
 const brokerIds = (description: string) => list(integer(), { description });
 
-export const remoteStorage = named(
+export const tieredStorage = named(
   "RemoteStorage",
   struct({
     sizeBytes: integer({ description: "The size in tiered storage." }),
@@ -48,7 +48,7 @@ export const partitionState = named(
       }),
     ),
     remote: nullable(
-      remoteStorage,
+      tieredStorage,
     ),
     replicaStates: list(
       named(

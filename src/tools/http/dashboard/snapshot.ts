@@ -94,11 +94,11 @@ export interface ReplicaSnapshot {
   readonly topic: string;
   readonly partition: number;
   readonly sizeBytes: number;
-  /** The remote storage state. Only the leader reports it, and only if the partition uses remote storage. */
+  /** The tiered storage state. Only the leader reports it, and only if the partition uses tiered storage. */
   readonly remote?: RemoteSnapshot;
 }
 
-/** The state of a partition in remote storage. `failure` is the error message, or empty if there is no error. */
+/** The state of a partition in tiered storage. `failure` is the error message, or empty if there is no error. */
 export type RemoteSnapshot = NonNullable<StoredReplica["remote"]> & { readonly failure: string };
 
 export interface DiskSnapshot {

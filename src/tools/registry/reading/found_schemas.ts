@@ -199,9 +199,9 @@ export class FoundSchemas<Found extends FoundSchema> {
  * - The id of another topic's schema can occur too, for example in copied records. That id is trusted once it appears
  *   in data that does not have the size of a number (8 bytes) or, for a key, of a UUID (16 bytes).
  *
- * Data with an untrusted id is decoded on trial, and the result has `ambiguity` set. The trial needs a schema that
- * describes a record. For a key, the schema's subject must also be named after the record type. After one failed trial,
- * the caller discards the results of the others.
+ * Data with an untrusted id is decoded tentatively, and the result has `ambiguity` set. That needs a schema that
+ * describes a record. For a key, the schema's subject must also be named after the record type. After one failure, the
+ * caller discards the other tentative results.
  */
 async function idCheckerOf<Found extends FoundSchema>(
   found: Found,

@@ -28,8 +28,8 @@ export class SystemTlsContext implements TlsContext {
         maxVersion,
         ...(key === null ? {} : { key }),
         ...(chain === null ? {} : { cert: chain }),
-        // As in Java's trust stores, every certificate in the store is trusted, not only self-signed ones. Without a
-        // store, that option would make Node.js ignore NODE_EXTRA_CA_CERTS.
+        // As in Java's trust stores, every certificate in the trust store is trusted, not only self-signed ones.
+        // Without a store, that option would make Node.js ignore NODE_EXTRA_CA_CERTS.
         ...(trusted === null ? {} : { ca: trusted, allowPartialTrustChain: true }),
         ...(ciphers.length === 0 ? {} : { ciphers: ciphers.join(":") }),
       });

@@ -1,4 +1,4 @@
-/** The parts of a node that use remote storage. Only a node with remote storage loads this file. */
+/** The parts of a node that use tiered storage. Only a node with tiered storage loads this file. */
 
 import { ClusterStore } from "../engine/broker/tiering/cluster_store.ts";
 import { StoreFollower } from "../engine/broker/tiering/follow_store.ts";
@@ -9,20 +9,20 @@ import type { StoreNote } from "../engine/tier/store/store_note.ts";
 import type { TierTimes } from "../engine/tier/tier_times.ts";
 import { StoreBackup, type StoreBackupParts } from "../features/tier_recovery/backup/store_backup.ts";
 
-export interface RemoteStorageParts {
+export interface TieredStorageParts {
   readonly store: ObjectStore;
   readonly url: string;
   readonly note: StoreNote;
   readonly times?: TierTimes | undefined;
 }
 
-export class RemoteStorage {
-  readonly #parts: RemoteStorageParts;
-  /** The object through which this node writes to the cluster's remote storage; null on a read-only node. */
+export class TieredStorage {
+  readonly #parts: TieredStorageParts;
+  /** The object through which this node writes to the cluster's tiered storage; null on a read-only node. */
   #cluster: ClusterStore | null = null;
   #backup: StoreBackup | null = null;
 
-  constructor(parts: RemoteStorageParts) {
+  constructor(parts: TieredStorageParts) {
     this.#parts = parts;
   }
 
@@ -30,14 +30,14 @@ export class RemoteStorage {
    * The controller terms that this node has saved but that are missing from the cluster metadata. The broker reports
    * them in its heartbeats. See {@link ClusterStore.reportedTerms}.
    *
-   * A term is a random id for one period in which a controller was active. Objects uploaded to remote storage in that
+   * A term is a random id for one period in which a controller was active. Objects uploaded to tiered storage in that
    * period carry the id.
    */
   get reportedTerms(): string[] | null {
     return this.#cluster?.reportedTerms ?? null;
   }
 
-  /** Creates the tiering component, which moves the broker's segments to remote storage. The broker stops it. */
+  /** Creates the tiering component, which moves the broker's segments to tiered storage. The broker stops it. */
   tieringFor(broker: TieringServices): Tiering {
     const { times } = this.#parts;
     if (broker.config.get("remote.storage.read.only")) {

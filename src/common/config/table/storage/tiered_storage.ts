@@ -6,7 +6,7 @@
 import { boolean, double, int, list, long, LONG_MAX, secret, text } from "../../definition.ts";
 import { containerUrl, endpointUrl, storageUrl } from "../../changes/rules.ts";
 
-export const remoteStorageConfigs = {
+export const tieredStorageConfigs = {
   "remote.storage.url": text(
     "The location to which closed segments of topics with remote.storage.enable are copied: " +
       "s3://BUCKET/PREFIX, or a file:///DIRECTORY that all brokers share. Set it on every node.",
