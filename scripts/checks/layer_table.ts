@@ -256,7 +256,7 @@ export const recordWork = /^src\/tools\/admin\/records\/(send|search|search_topi
 
 /**
  * The core of the engine does not name the features that plug into it, either in its code or in its comments. The word
- * "backup" is allowed, because an operator may also restore a copy of a data directory, but its modules are not.
+ * "backup" is allowed, because tiered storage has backups of the metadata, but the modules of that feature are not.
  */
 export const core = {
   files: /^src\/engine\/(log|broker|coordinator|controller|server)\//,

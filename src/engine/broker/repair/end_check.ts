@@ -7,7 +7,8 @@
  * repeats the check until the replica leads. If another log has a later leader epoch, its records also replace
  * diverging local ones. A planned leader change uses {@link copyEnds} too.
  *
- * A "restored replica" is the log of the last leader that has come back in an earlier state, for example from a backup.
+ * A "restored replica" is the log of the last leader that has come back in an earlier state, for example from a disk
+ * snapshot.
  */
 
 import type { NodeId } from "../../../common/core/ids.ts";
@@ -83,9 +84,9 @@ async function copyEnds(
 }
 
 /**
- * Deletes the records that the other replicas have deleted since the backup of this replica was made. Only a restored
- * replica adopts their log start offset: any other leader may hold the last replica of those records. With tiered
- * storage, the object store knows the start of the log.
+ * Deletes the records that the other replicas have deleted since the snapshot of this replica was taken. Only a
+ * restored replica adopts their log start offset: any other leader may hold the last replica of those records. With
+ * tiered storage, the object store knows the start of the log.
  */
 async function takeStart(partition: Partition, responses: readonly ReplicaResponse[]): Promise<void> {
   const { log, role } = partition;

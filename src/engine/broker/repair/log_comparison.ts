@@ -3,8 +3,9 @@
  * end check and the fetcher send the requests, and carry out the plans.
  *
  * Two logs with the same leader epoch at an offset are identical up to there (KIP-101), unless an epoch was used twice.
- * A controller that is restored from a backup uses epochs again, and so does a copy of the cluster. Such a "fork" shows
- * in the batches: two logs that have the same batch at an offset are the same up to there, so one batch is compared.
+ * A controller that is restored from a disk snapshot uses epochs again, and so does a copy of the cluster. Such a
+ * "fork" shows in the batches: two logs that have the same batch at an offset are the same up to there, so one batch is
+ * compared.
  *
  * | local replica         | decision                | what it may give up                                          |
  * | --------------------- | ----------------------- | ------------------------------------------------------------ |

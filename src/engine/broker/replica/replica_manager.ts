@@ -378,8 +378,8 @@ export class ReplicaManager {
 
   /**
    * Renames stray logs, which are logs that the metadata does not assign to this broker. As in Kafka, they are
-   * kept on disk, because the metadata might be from a backup or another cluster. A log is deleted instead if its topic
-   * has a recorded deletion, or if a reassignment has removed the replica and no other replica needs it.
+   * kept on disk, because the metadata might be from a disk snapshot or another cluster. A log is deleted instead if
+   * its topic has a recorded deletion, or if a reassignment has removed the replica and no other replica needs it.
    */
   setStraysAside(): void {
     this.#knowsStrays = true;
@@ -418,7 +418,7 @@ export class ReplicaManager {
     const topic = image.topics.byName.get(name);
     const state = topic?.partitions[index];
     if (state === undefined || topic!.id !== log.topicId || state.replicas.includes(nodeId)) return false;
-    // Metadata from a backup may not know of the move that brought the log here.
+    // Metadata from a disk snapshot may not know of the move that brought the log here.
     if (log.epochs.latestEpoch >= state.leaderEpoch) return false;
     const hosted = this.#host(image, topic!);
     this.#open(hosted, index, state);

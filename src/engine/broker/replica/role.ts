@@ -68,7 +68,7 @@ interface CheckingEnd extends Omit<Leading, "name"> {
   readonly isEndUnverified: boolean;
   /** The replicas that probably have records beyond the local log end. The check waits for their responses. */
   readonly ahead: readonly Awaited[];
-  /** Whether this replica led last, and has come back in an earlier state, for example from a backup. */
+  /** Whether this replica led last, and has come back in an earlier state, for example from a disk snapshot. */
   readonly isRestored: boolean;
   /** Whether a follower has shown such records after this replica had begun to lead. */
   readonly isRepeated: boolean;

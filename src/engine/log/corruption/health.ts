@@ -100,7 +100,9 @@ export interface Health {
   readonly formerEpochs: readonly EpochEntry[];
   /** The end of the records that the log had at a clean stop and still has; 0 after a crash. */
   readonly endAtStop: number;
-  /** The offset at which this replica began to lead from a log that was restored from a backup; -1 if it did not. */
+  /**
+   * The offset at which this replica began to lead from a log that was restored from a disk snapshot; -1 if it did not.
+   */
   readonly restoredAt: number;
   /** Counts the repairs that have changed a segment or the end of the log, and the accepted losses. */
   readonly repairs: number;

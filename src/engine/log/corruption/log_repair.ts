@@ -188,7 +188,7 @@ export class LogRepair {
     );
   }
 
-  /** Called when this replica begins to lead at `offset`, although its log was restored from a backup. */
+  /** Called when this replica begins to lead at `offset`, although its log was restored from a disk snapshot. */
   onLeadingAfterRestore(offset: number): void {
     this.#parts.integrity.step({ type: "ledAfterRestore", offset });
   }

@@ -2,8 +2,8 @@
  * Recognizes which entries of a data directory belong to the node. The node opens, renames or removes only these
  * entries.
  *
- * The directory may also contain entries of other programs, such as `lost+found` or a backup. Such an entry may even be
- * named like a partition.
+ * The directory may also contain entries of other programs, such as `lost+found` or an operator's copy. Such an entry
+ * may even be named like a partition.
  */
 
 import { type DirectoryEntry, type Disk, DiskError } from "../../../common/platform/disk.ts";

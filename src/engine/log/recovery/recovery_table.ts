@@ -17,7 +17,7 @@ export const FAULTS = {
   "power cut": "covered",
   "flipped bits": "covered",
   "missing or short file": "covered",
-  "restore from a backup": "covered",
+  "restore from a disk snapshot": "covered",
 } as const;
 
 /** What recovery can do, as the documentation explains it. */
@@ -115,7 +115,7 @@ export const SEGMENT_CASES: readonly RecoveryCase<
 >[] = [
   {
     name: "obsolete segment",
-    fault: "restore from a backup",
+    fault: "restore from a disk snapshot",
     found:
       "an unlisted file begins among the records of a listed segment, into which compaction had merged it",
     when: { difference: "overlap" },

@@ -23,7 +23,7 @@ type RemovalContext = Pick<LogContext, "disk" | "clock" | "timers" | "activity">
 
 /**
  * Shrinks a file piece by piece while `isWanted` allows it. The first piece stays, and the caller deletes the file.
- * A file that has another name, such as an operator's hard-linked backup, keeps its bytes. Throws DiskError.
+ * A file that has another name, such as an operator's hard-linked copy, keeps its bytes. Throws DiskError.
  *
  * Each step frees one piece more than the node has written since the previous step, so deletion outruns the writers
  * on any disk.

@@ -244,7 +244,7 @@ function* endOfExpired(log: PartitionLog, clock: Clock, retentionMs: number): St
   const limitMs = clock.limitMs(retentionMs);
   let end = 0;
   for (const segment of [...log.segments.list]) {
-    // Skips a corrupt segment: the age of its missing records is unknown, and a backup may still restore them. The
+    // Skips a corrupt segment: the age of its missing records is unknown, and an operator may still restore them. The
     // segment is deleted only when a later segment expires.
     const span = { from: segment.baseOffset, to: log.endOf(segment) };
     if (log.integrity.ranges.some((range) => isReported(range) && overlaps(range, span))) continue;

@@ -91,7 +91,7 @@ function* dueStart(log: PartitionLog, first: Segment, options: SplitOptions): St
   const { clock, disk } = log.context;
   const start = yield* startIn(log, first);
   if (start === null || start.position === first.sizeBytes) return start;
-  // A file that has another name, such as an operator's hard-linked backup, keeps its bytes, so a copy frees nothing.
+  // A file that has another name, such as an operator's hard-linked copy, keeps its bytes, so a copy frees nothing.
   if (first.deleted || disk.hasOtherName?.(first.path(LOG_SUFFIX)) === true) return null;
   const isRequested = (requestedTo.get(log) ?? 0) > first.baseOffset;
   if (!isRequested && (yield* options.goesWhole(first, start))) return null;
