@@ -11,8 +11,8 @@ import { startCluster } from "../../harness/cluster.ts";
 import { commands } from "../../harness/command.ts";
 import { until } from "../../harness/eventually.ts";
 import { GroupMember } from "../../harness/group_member.ts";
-import { openTransaction, takeId } from "../../harness/open_transaction.ts";
-import { produceTo, setConfigs } from "../../harness/requests.ts";
+import { commitTransaction, openTransaction, takeId } from "../../harness/open_transaction.ts";
+import { offsetOf, produceTo, setConfigs } from "../../harness/requests.ts";
 import {
   ACCEPT,
   newQueue,
@@ -343,4 +343,18 @@ Deno.test("a transaction leaves no marker in a topic that is being restored, whe
   await takeId(client, "app");
   const [{ partitions }] = JSON.parse(await output("topic describe restoring -o json"));
   assert.equal(partitions[0].endOffset, 0);
+});
+
+Deno.test("a transaction that is open when restore.running is set ends once that config is removed", async () => {
+  await using broker = await startBroker();
+  using client = await WireClient.connect(broker.address);
+  await commands(broker).succeed("topic create t -p 1");
+  const open = await openTransaction(client, "t", { transactionalId: "app" });
+  assert.equal(await setConfigs(client, { topic: "t" }, { "restore.running": "true" }), null);
+  await commitTransaction(client, "app", open);
+  await commands(broker).succeed("config set --topic t restore.running=false");
+  await until(
+    async () => await offsetOf(client, { topic: "t" }, -1, { isolationLevel: 1 }) === 2,
+    "the commit",
+  );
 });

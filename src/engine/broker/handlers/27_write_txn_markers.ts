@@ -66,9 +66,7 @@ export function* writeTxnMarkers(
       if (typeof partition === "number" || partition.settings.writeMode.kind === "producers") {
         return writeOne(broker, partition, marker);
       }
-      // An imported topic keeps the offsets of its source, so no marker may be appended. A local transaction has
-      // no records here, and needs none.
-      return Promise.resolve(isCoordinator ? ErrorCode.NONE : ErrorCode.POLICY_VIOLATION);
+      return Promise.resolve(isCoordinator ? skipMarker(partition, marker) : ErrorCode.POLICY_VIOLATION);
     },
   );
   return written.then((errorCodes) => {
@@ -85,6 +83,16 @@ export function* writeTxnMarkers(
     }));
     return { markers };
   });
+}
+
+/**
+ * An imported topic keeps the offsets of its source, so no marker may be appended. A local transaction has no records
+ * there, and needs none. Only a topic that was closed to producers in the middle of their transaction has some, and the
+ * coordinator then retries until the topic is open again.
+ */
+function skipMarker({ settings, log }: Partition, { producerId }: Marker): number {
+  const isNeeded = settings.writeMode.isIncomplete && log.producers.hasOngoingTxn(producerId);
+  return isNeeded ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.NONE;
 }
 
 /**
