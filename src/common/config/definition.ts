@@ -26,8 +26,8 @@ export type UpdateMode = "read-only" | "per-broker" | "cluster-wide" | "cluster-
 export type Unit = "none" | "ms" | "seconds" | "minutes" | "hours" | "bytes";
 
 /**
- * The ways in which a config's value is copied, from the farthest to the nearest. A mirror and a backup take it to other
- * brokers, a clone or a cluster file to another topic, and an undelete back to the same topic.
+ * The ways in which a config's value is copied, from the farthest to the nearest. A mirror and a backup take it to
+ * other brokers, a clone or a cluster file to another topic, and an undelete back to the same topic.
  */
 export const COPY_METHODS = ["mirror", "backup", "clone", "undelete"] as const;
 export type CopyMethod = typeof COPY_METHODS[number];
@@ -83,8 +83,8 @@ export interface RowOptions {
   /** Kafka's default, as text. Omitted if Kafka and Sluice have the same default. Null if Kafka has no default. */
   readonly kafkaDefault?: string | null;
   /**
-   * The farthest of the {@link COPY_METHODS} that copies the value; all nearer ones copy it too. The default is "mirror".
-   * "none" is for the state of a running operation, which tools set and remove.
+   * The farthest of the {@link COPY_METHODS} that copies the value; all nearer ones copy it too. The default is
+   * "mirror". "none" is for the state of a running operation, which tools set and remove.
    */
   readonly copiedBy?: CopyMethod | "none";
   /** For a topic or group config: the name of the broker config whose value is used as the default. */

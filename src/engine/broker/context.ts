@@ -1,6 +1,6 @@
 /**
- * All parts of a broker, for its handlers and plugins. Every other file declares the few parts that it uses, so that it can be read
- * and tested without the rest.
+ * All parts of a broker, for its handlers and plugins. Every other file declares the few parts that it uses, so that it
+ * can be read and tested without the rest.
  */
 
 import type { BrokerConfig } from "../../common/config/broker_config.ts";

@@ -1,7 +1,7 @@
 /**
- * The seam through which features extend a broker. The log, the replicas and the handlers ask {@link Plugins} for a rule,
- * and do not know which feature has it. Rules must be pure functions of the metadata and the configs, so that all brokers
- * agree on them.
+ * The seam through which features extend a broker. The log, the replicas and the handlers ask {@link Plugins} for a
+ * rule, and do not know which feature has it. Rules must be pure functions of the metadata and the configs, so that all
+ * brokers agree on them.
  */
 
 import type { TopicConfig } from "../../common/config/table.ts";

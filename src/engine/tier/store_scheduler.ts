@@ -1,6 +1,6 @@
 /**
- * Decides when a broker's work on tiered storage may run. Each kind of work has its own slots, so that no kind waits for
- * another. A slot is held for one segment or request, and free slots go to the waiting users in rotation, and to
+ * Decides when a broker's work on tiered storage may run. Each kind of work has its own slots, so that no kind waits
+ * for another. A slot is held for one segment or request, and free slots go to the waiting users in rotation, and to
  * each user's parties in rotation. A party is a partition, or the connection of a client that reads.
  */
 

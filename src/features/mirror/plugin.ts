@@ -124,8 +124,8 @@ export class MirrorPlugin implements BrokerPlugin {
   }
 
   /**
-   * Consumers move here only after the promotion, so the retention of their offsets begins then. A running mirror renews
-   * the offsets that its source still has, but a paused one cannot.
+   * Consumers move here only after the promotion, so the retention of their offsets begins then. A running mirror
+   * renews the offsets that its source still has, but a paused one cannot.
    */
   offsetsHeldUntilMs(_groupId: string, topic: string): number {
     const { image } = this.#broker.metadata;

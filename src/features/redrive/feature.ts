@@ -1,6 +1,7 @@
 /**
  * Protects the committed offsets of the group `GROUP.redrive`. They state which dead-letter records a redrive has sent
- * back to the queue `GROUP`, so without them the next redrive would revive finished jobs. The redrive itself is a client.
+ * back to the queue `GROUP`, so without them the next redrive would revive finished jobs. The redrive itself is a
+ * client.
  */
 
 import { DeadLetterConfig, REDRIVE_SUFFIX } from "../../common/core/dead_letters.ts";

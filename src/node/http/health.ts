@@ -234,7 +234,9 @@ function writeProblem({ state, role, isLeader, hasEnoughInSync, tier }: Partitio
   return isLeader && !hasEnoughInSync ? "has too few in-sync replicas for acks=all" : null;
 }
 
-/** Checks tiered storage, if this broker leads a tiered partition. The node stays ready, because it serves its disks. */
+/**
+ * Checks tiered storage, if this broker leads a tiered partition. The node stays ready, because it serves its disks.
+ */
 function tieredStorage(notable: readonly Partition[], nameOf: NameOf): HealthCheck[] {
   const tiered = notable.filter(({ tier }) => tier !== null);
   if (tiered.length === 0) return [];

@@ -201,7 +201,8 @@ export class Session {
     const consumer: GroupConsumer = new GroupConsumer(clusters.reads, {
       groupId,
       topics: [...new Set(topology.subtopologies.flatMap(({ sources }) => sources))],
-      // The suffix tells the group that this member reads and writes the headers by which repartition topics are sorted.
+      // The suffix tells the group that this member reads and writes the headers by which repartition topics are
+      // sorted.
       assignors: plan.hasOrderedTopics
         ? assignors.map((assignor) => ({ ...assignor, name: `${assignor.name}-ordered` }))
         : assignors,

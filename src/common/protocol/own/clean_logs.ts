@@ -35,5 +35,7 @@ const cleanLogsResponse = message("CleanLogsResponse", {
   },
 });
 
-/** CleanLogs (1033) applies retention and compaction to a broker's replicas of a topic, and responds when it is done. */
+/**
+ * CleanLogs (1033) applies retention and compaction to a broker's replicas of a topic, and responds when it is done.
+ */
 export const cleanLogs = api(1033, "CleanLogs", cleanLogsRequest, cleanLogsResponse);

@@ -57,7 +57,9 @@ const specialSince: ReadonlyMap<Long, number> = new Map([
 const onlyLocal: ReadonlySet<Long> = new Set([LATEST, EARLIEST_LOCAL]);
 
 type Position = Required<Pick<PartitionResponse, "timestamp" | "offset" | "leaderEpoch">>;
-/** A search that waits for its turn in tiered storage. It is wrapped, so that the next partitions do not wait for it. */
+/**
+ * A search that waits for its turn in tiered storage. It is wrapped, so that the next partitions do not wait for it.
+ */
 type Scheduled = { readonly scheduled: Promise<PartitionResponse> };
 const NOT_FOUND: Position = { timestamp: -1, offset: -1, leaderEpoch: -1 };
 

@@ -34,8 +34,8 @@ import { REPAIR_BYTES } from "./repair_reads.ts";
 type Others = Pick<OtherReplicas, "of" | "ask">;
 
 /**
- * Queries the log end offset of every live replica, and copies the records that the local log lacks. Returns the replicas
- * that responded and from which nothing is left to copy. Throws DiskError.
+ * Queries the log end offset of every live replica, and copies the records that the local log lacks. Returns the
+ * replicas that responded and from which nothing is left to copy. Throws DiskError.
  *
  * If the local log is known to have lost its last records, two more rules apply:
  * - The check completes only after all replicas have responded, or after an operator has accepted the loss.

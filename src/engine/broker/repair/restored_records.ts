@@ -52,7 +52,9 @@ export class RestoredRecords {
     }
   }
 
-  /** Whether another replica, or one that a reassignment has removed, knows that both ends of the range are accepted. */
+  /**
+   * Whether another replica, or one that a reassignment has removed, knows that both ends of the range are accepted.
+   */
   async #isAccepted(partition: Partition, { from, to }: OffsetRange): Promise<boolean> {
     const others = this.#others;
     for (const id of holdersOf(others, partition)) {

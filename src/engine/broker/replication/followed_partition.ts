@@ -100,8 +100,8 @@ export class FollowedPartition {
   }
 
   /**
-   * How long the next fetch must wait for a throttle; call it again after that time. A replica that has caught up does not
-   * wait, because the leader is about to add it to the ISR.
+   * How long the next fetch must wait for a throttle; call it again after that time. A replica that has caught up does
+   * not wait, because the leader is about to add it to the ISR.
    */
   throttleMs(quotas: ReplicationQuotas): number {
     return this.isBehind ? Math.max(0, ...this.quotas(quotas).map(({ waitMs }) => waitMs)) : 0;

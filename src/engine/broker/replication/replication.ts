@@ -42,7 +42,9 @@ export interface ReplicationParts extends Pick<Platform, "clock" | "timers" | "r
   /** Whether the disk of a partition has free space for more records. */
   readonly hasRoom: (partition: Partition) => boolean;
   readonly others: OtherReplicas;
-  /** The credentials with which this broker authenticates to partition leaders. Null if no authentication is required. */
+  /**
+   * The credentials with which this broker authenticates to partition leaders. Null if no authentication is required.
+   */
   readonly login: ClientLogin | null;
   readonly pausedMs: PausedMs;
   /** Sends the next heartbeat at once. */

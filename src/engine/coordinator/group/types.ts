@@ -90,7 +90,9 @@ export interface GroupConfig {
   readonly offsetsHeldUntilMs: (groupId: string, topic: string) => number;
   /** Whether only a transaction or an importer may change the offsets that a group has stored for a topic. */
   readonly isProtected: (groupId: string, topic: string) => boolean;
-  /** Whether a client is the importer or a local client, if the offsets of `topic` are being imported; otherwise null. */
+  /**
+   * Whether a client is the importer or a local client, if the offsets of `topic` are being imported; otherwise null.
+   */
   readonly commitOriginOf: (clientId: string | null, topic: string) => "importer" | "local" | null;
   readonly consumer: ConsumerGroupConfig;
   readonly share: ShareGroupConfig;

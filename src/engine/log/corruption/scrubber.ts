@@ -1,6 +1,7 @@
 /**
  * Scrubbing reads and verifies the closed segments of a data directory in the background, one after the other. The goal
- * is to find corruption while other replicas still have the data. A file stores the scrubber's position across restarts.
+ * is to find corruption while other replicas still have the data. A file stores the scrubber's position across
+ * restarts.
  *
  * The log manager calls `run` every second. The scrubber only marks a corrupt segment for repair, and skips logs that
  * already await one. A permanent disk error takes the log offline.

@@ -32,7 +32,9 @@ export class RetentionRunner {
   readonly #context: LogContext;
   readonly #directories: readonly LogDirectory[];
   readonly #clockFiles: SuspectJumpFiles;
-  /** The value of `activity.configChanges` when no log had a disk limit; null if one has. It lets a check be skipped. */
+  /**
+   * The value of `activity.configChanges` when no log had a disk limit; null if one has. It lets a check be skipped.
+   */
   #unlimitedAt: number | null = null;
 
   constructor(context: LogContext, directories: readonly LogDirectory[]) {

@@ -108,7 +108,9 @@ export class Segment implements Poolable, GrowingFile {
   readonly #directory: string;
   readonly #pool: SegmentPool;
   readonly #writeBack: WriteBack | undefined;
-  /** The error of a failed write-back. The kernel may have dropped those bytes, and a later sync would still succeed. */
+  /**
+   * The error of a failed write-back. The kernel may have dropped those bytes, and a later sync would still succeed.
+   */
   #failure: DiskError | null = null;
   #suffix = "";
   #file: DiskFile | null = null;

@@ -1,6 +1,6 @@
 /**
- * The APIs that a fault rule can name, and the errors that it can inject into each. scripts/generate/apis.ts derives the
- * table of the tools from this list.
+ * The APIs that a fault rule can name, and the errors that it can inject into each. scripts/generate/apis.ts derives
+ * the table of the tools from this list.
  */
 
 import { produce } from "../../../common/protocol/messages/00_produce.ts";

@@ -3,8 +3,8 @@
  * the request has no effect, and all other parts are served.
  *
  * Produce, Fetch and the share APIs keep state between requests, such as producer sequences and sessions. They refuse a
- * partition themselves, through `RequestContext.interceptPartition`. For the other APIs, the failing parts are removed from
- * the request, and added to the response.
+ * partition themselves, through `RequestContext.interceptPartition`. For the other APIs, the failing parts are removed
+ * from the request, and added to the response.
  */
 
 import { ZERO_UUID } from "../../../common/core/bytes/uuid.ts";
@@ -90,7 +90,9 @@ export function* withoutFailedPartitions(
   return { ...response, topics: merge(asRequested, failed) };
 }
 
-/** Injects errors into all partitions of a session, although an incremental fetch reads only those that have changed. */
+/**
+ * Injects errors into all partitions of a session, although an incremental fetch reads only those that have changed.
+ */
 export function inSession(request: FetchRequest, injection: Injection): unknown {
   const session = injection.broker.fetchSessions.find(request.sessionId);
   for (const partition of session?.partitions() ?? []) session!.change(partition);

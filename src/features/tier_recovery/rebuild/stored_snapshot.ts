@@ -1,6 +1,6 @@
 /**
- * Reads a cluster's backups in tiered storage as a snapshot, for a node that replaces the lost cluster or for a read-only
- * node. Each partition's local log begins where its records in tiered storage end.
+ * Reads a cluster's backups in tiered storage as a snapshot, for a node that replaces the lost cluster or for a
+ * read-only node. Each partition's local log begins where its records in tiered storage end.
  */
 
 import { DecodeError } from "../../../common/core/errors.ts";

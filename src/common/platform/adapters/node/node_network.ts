@@ -138,7 +138,8 @@ async function connect(address: Address, { timeoutMs, tls }: ConnectOptions = {}
 /** The TCP network implementation for Node. */
 export const nodeNetwork: Network = { listen, connect };
 
-// A plaintext connection on Node. It bypasses the streams of node:net where it can, because they cost more than the I/O.
+// A plaintext connection on Node. It bypasses the streams of node:net where it can, because they cost more than the
+// I/O.
 
 /** libuv's handle has no descriptor on Windows, and a destroyed socket has no handle. */
 function descriptorOf(socket: Socket): number {

@@ -213,8 +213,8 @@ function offsetTombstones(
 // Expires committed offsets (`offsets.retention.minutes`, KIP-211).
 //
 // The retention period starts at the last use of an offset: its commit, the end of the group's subscription to its
-// topic, or the end of a hold (`offsetsHeldUntilMs`). Kafka uses only the commit or the departure of the last member, so a
-// short stop can cost a consumer of a quiet topic its offsets. Nothing expires in a group with members unless the
+// topic, or the end of a hold (`offsetsHeldUntilMs`). Kafka uses only the commit or the departure of the last member,
+// so a short stop can cost a consumer of a quiet topic its offsets. Nothing expires in a group with members unless the
 // coordinator knows their subscriptions.
 //
 // An offset is kept while its topic is subscribed, an open transaction has an offset for its partition, or it
