@@ -16,6 +16,9 @@ export function admissionRefusal(errorCode: number): string | null {
     case ErrorCode.INVALID_TXN_STATE:
     case ErrorCode.TRANSACTION_ABORTABLE:
       return "produce: the partition is not in the open transaction";
+    // This code only makes the client retry. The partition itself may have enough replicas.
+    case ErrorCode.NOT_ENOUGH_REPLICAS:
+      return "produce: the transaction coordinator is unavailable or busy, and has not confirmed the partition";
     default:
       return null;
   }

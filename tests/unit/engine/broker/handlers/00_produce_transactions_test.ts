@@ -38,7 +38,7 @@ function partitionOn(log: PartitionLog) {
 }
 
 /** Sends a record to each of two partitions. */
-async function produceTo(
+async function resultsOf(
   leaderOf: (index: number) => ReturnType<typeof partitionOn> | number,
   { access = openAccess, verify = () => {}, answer = ErrorCode.NONE }: {
     readonly access?: Pick<Access, "isRestricted" | "has" | "allows">;
@@ -46,7 +46,7 @@ async function produceTo(
     readonly verify?: () => void;
     readonly answer?: number;
   },
-): Promise<number[]> {
+) {
   const broker = {
     replicas: {
       leaderOf: (_: string, index: number) => leaderOf(index),
@@ -75,7 +75,11 @@ async function produceTo(
   };
   const context = { apiVersion: 9, connection: { closed: false } };
   const response: ProduceResponse = await answerOf(handlerOf(produceApi, broker), request, context);
-  return response.responses[0]!.partitionResponses.map((one) => one.errorCode);
+  return response.responses[0]!.partitionResponses;
+}
+
+async function produceTo(...args: Parameters<typeof resultsOf>): Promise<number[]> {
+  return (await resultsOf(...args)).map((one) => one.errorCode);
 }
 
 async function twoPartitions() {
@@ -110,6 +114,13 @@ Deno.test("produce: OPERATION_NOT_ATTEMPTED from transaction verification is ret
   const partitions = await twoPartitions();
   const codes = await produceTo((index) => partitions[index]!, { answer: ErrorCode.OPERATION_NOT_ATTEMPTED });
   assert.deepEqual(codes, [ErrorCode.NOT_ENOUGH_REPLICAS, ErrorCode.NOT_ENOUGH_REPLICAS]);
+});
+
+Deno.test("produce: a refusal for an unavailable transaction coordinator does not blame the partition's replicas", async () => {
+  const partitions = await twoPartitions();
+  const [result] = await resultsOf((index) => partitions[index]!, { answer: ErrorCode.NETWORK_EXCEPTION });
+  assert.equal(result!.errorCode, ErrorCode.NOT_ENOUGH_REPLICAS);
+  assert.match(result!.errorMessage ?? "", /transaction coordinator is unavailable/);
 });
 
 Deno.test("produce: a topic that a client may not write to is not added to its transaction", async () => {
