@@ -10,7 +10,7 @@ import type { Outcome } from "../../src/client/admin/call.ts";
 import { createTopics, deleteTopics, listTopics } from "../../src/client/admin/topics.ts";
 import { ErrorCode } from "../../src/common/protocol/error_codes.ts";
 import { eventually } from "../harness/eventually.ts";
-import type { TestCluster } from "../harness/cluster.ts";
+import type { TestCluster } from "../harness/broker.ts";
 
 const PAUSE_MS = 300;
 const PREFIX = "made-";

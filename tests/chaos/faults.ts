@@ -5,7 +5,7 @@ import { listTopics } from "../../src/client/admin/topics.ts";
 import type { Prng } from "../simulator/prng.ts";
 import { overviewOf } from "../harness/cluster_state.ts";
 import { eventually } from "../harness/eventually.ts";
-import type { TestCluster } from "../harness/cluster.ts";
+import type { TestCluster } from "../harness/broker.ts";
 import type { NetworkLab } from "./namespaces.ts";
 
 export interface World {

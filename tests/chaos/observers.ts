@@ -1,6 +1,6 @@
 /** Looks at a cluster all the time: who says who leads, and how high the high watermarks are. */
 
-import type { TestCluster } from "../harness/cluster.ts";
+import type { TestCluster } from "../harness/broker.ts";
 import { WireClient } from "../harness/wire.ts";
 import { listOffsets } from "../../src/common/protocol/messages/02_list_offsets.ts";
 import { metadata } from "../../src/common/protocol/messages/03_metadata.ts";

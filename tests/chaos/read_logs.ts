@@ -5,7 +5,7 @@ import { listTopics } from "../../src/client/admin/topics.ts";
 import { ErrorCode } from "../../src/common/protocol/error_codes.ts";
 import { batches } from "../../src/common/records/batch.ts";
 import { recordsOf } from "../../src/common/records/record.ts";
-import type { TestCluster } from "../harness/cluster.ts";
+import type { TestCluster } from "../harness/broker.ts";
 import { becomes } from "../harness/eventually.ts";
 import { tryFetch } from "../harness/requests.ts";
 import type { Kept } from "./history.ts";

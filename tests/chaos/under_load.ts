@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { createTopics } from "../../src/client/admin/topics.ts";
-import type { TestCluster } from "../harness/cluster.ts";
+import type { TestCluster } from "../harness/broker.ts";
 import { eventually } from "../harness/eventually.ts";
 import {
   hasConfluent,

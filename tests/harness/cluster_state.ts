@@ -2,7 +2,7 @@
 
 import type { ClusterOverview } from "../../src/client/admin/overview.ts";
 import { runCommand } from "./command.ts";
-import type { TestCluster } from "./cluster.ts";
+import type { TestCluster } from "./broker.ts";
 
 /** What `sluice cluster status` says to a program. */
 export async function overviewOf(

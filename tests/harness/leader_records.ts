@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { listTopics } from "../../src/client/admin/topics.ts";
 import { ErrorCode } from "../../src/common/protocol/error_codes.ts";
 import { batch } from "./batches.ts";
-import type { TestCluster } from "./cluster.ts";
+import type { TestCluster } from "./broker.ts";
 import { eventually, until } from "./eventually.ts";
 import { readAll, tryProduce } from "./requests.ts";
 import type { WireClient } from "./wire.ts";

@@ -6,7 +6,7 @@ import type { Cluster } from "../../src/client/cluster.ts";
 import { metadata } from "../../src/common/protocol/messages/03_metadata.ts";
 import { batch } from "./batches.ts";
 import { overviewOf } from "./cluster_state.ts";
-import type { TestCluster } from "./cluster.ts";
+import type { TestCluster } from "./broker.ts";
 import { tryProduce } from "./requests.ts";
 import type { WireClient } from "./wire.ts";
 

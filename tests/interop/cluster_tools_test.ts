@@ -6,9 +6,8 @@
 
 import assert from "node:assert/strict";
 import { batch } from "../harness/batches.ts";
-import { startCluster, type TestCluster } from "../harness/cluster.ts";
 import { eventually } from "../harness/eventually.ts";
-import { temporaryDirectory } from "../harness/broker.ts";
+import { startCluster, temporaryDirectory, type TestCluster } from "../harness/broker.ts";
 import { appendValues, untilValuesAre } from "../harness/leader_records.ts";
 import { produceTo } from "../harness/requests.ts";
 import { requires } from "../harness/requires.ts";

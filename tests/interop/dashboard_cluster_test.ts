@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import { bytes, count, UNKNOWN } from "../../src/tools/http/dashboard/client/format.ts";
 import { BROWSER, findBrowser, TestBrowser } from "../harness/browser.ts";
-import { startCluster } from "../harness/cluster.ts";
+import { startCluster } from "../harness/broker.ts";
 import { commands } from "../harness/command.ts";
 import { becomes, eventually } from "../harness/eventually.ts";
 import { requires } from "../harness/requires.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { BROWSER, findBrowser, TestBrowser } from "../harness/browser.ts";
-import { startCluster } from "../harness/cluster.ts";
+import { startCluster } from "../harness/broker.ts";
 import { commands } from "../harness/command.ts";
 import { DemoProcess } from "../harness/demo.ts";
 import { becomes } from "../harness/eventually.ts";

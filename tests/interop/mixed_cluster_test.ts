@@ -10,7 +10,7 @@ import { createTopics, listTopics } from "../../src/client/admin/topics.ts";
 import { isWell, RECOVERY_MS } from "../chaos/faults.ts";
 import type { History } from "../chaos/history.ts";
 import { acknowledged, createLoadTopic, TOPIC, underLoad } from "../chaos/under_load.ts";
-import { startCluster, type TestCluster } from "../harness/cluster.ts";
+import { startCluster, type TestCluster } from "../harness/broker.ts";
 import { eventually } from "../harness/eventually.ts";
 import { type JavaTools, kafkaTools } from "../harness/kafka_tools.ts";
 import { requires } from "../harness/requires.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { startBroker } from "../../src/package/start_broker.ts";
-import { startCluster } from "../harness/cluster.ts";
+import { startCluster } from "../harness/broker.ts";
 import { NEWEST_LIBRDKAFKA, REGISTRY_CLIENTS } from "../harness/requirements.ts";
 import { type Requirement, requires } from "../harness/requires.ts";
 import { Rest } from "../harness/rest.ts";

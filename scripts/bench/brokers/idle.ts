@@ -9,8 +9,7 @@
 import assert from "node:assert/strict";
 import { resolve } from "node:path";
 import { connect } from "../../../src/package/client/client.ts";
-import { bootstrapOf } from "../../../tests/harness/broker.ts";
-import { startCluster } from "../../../tests/harness/cluster.ts";
+import { bootstrapOf, startCluster } from "../../../tests/harness/broker.ts";
 import { countArgument, numberArgument, refuse, taskArguments, TEXT } from "../../arguments.ts";
 import { anonymousBytes, cpuSeconds, sleep, wakeUps } from "../peers/process.ts";
 import { spread } from "../shared/statistics.ts";

@@ -16,7 +16,7 @@ import { describeQuorum } from "../../../src/client/admin/quorum.ts";
 import { alterConfigs, ResourceType } from "../../../src/client/admin/configs.ts";
 import { NetworkLab } from "../../../tests/chaos/namespaces.ts";
 import { eventually } from "../../../tests/harness/eventually.ts";
-import { startCluster, type TestCluster } from "../../../tests/harness/cluster.ts";
+import { startCluster, type TestCluster } from "../../../tests/harness/broker.ts";
 import { mountTinyDisk, unmount } from "../../../tests/harness/tiny_disk.ts";
 import {
   createFailoverTopic,

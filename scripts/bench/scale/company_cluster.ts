@@ -7,9 +7,8 @@ import { findCoordinator } from "../../../src/common/protocol/messages/10_find_c
 import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
 import { TopicPermission } from "../../../src/common/security/acl/permissions.ts";
 import { createApplicationTopics } from "../../../src/client/stream_applications.ts";
-import { bootstrapOf, startBroker } from "../../../tests/harness/broker.ts";
+import { bootstrapOf, startBroker, startCluster } from "../../../tests/harness/broker.ts";
 import { asUser, clientOf } from "../../../tests/harness/client.ts";
-import { startCluster } from "../../../tests/harness/cluster.ts";
 import { createCompany, partitionsOf } from "../../../tests/harness/company.ts";
 import { eventually } from "../../../tests/harness/eventually.ts";
 import { aclsOf, EVERYTHING, SECRET, SECRETS, USER } from "../../../tests/harness/permissions/grants.ts";

@@ -3,8 +3,7 @@
 import assert from "node:assert/strict";
 import { totalLag } from "../../../src/common/core/lag.ts";
 import { batch } from "../../harness/batches.ts";
-import { startBroker } from "../../harness/broker.ts";
-import { startCluster } from "../../harness/cluster.ts";
+import { startBroker, startCluster } from "../../harness/broker.ts";
 import { commands } from "../../harness/command.ts";
 import { eventsOf, eventWhere } from "../../harness/events.ts";
 import { eventually } from "../../harness/eventually.ts";

@@ -1,8 +1,7 @@
 /** Commands, REST, the dashboard and metrics give the same answers about trimmed, compacted, transactional and tiered topics. */
 
 import assert from "node:assert/strict";
-import { temporaryDirectory } from "../../harness/broker.ts";
-import { startCluster } from "../../harness/cluster.ts";
+import { startCluster, temporaryDirectory } from "../../harness/broker.ts";
 import { commands, runCommand } from "../../harness/command.ts";
 import { startDashboard } from "../../harness/dashboard_process.ts";
 import { eventsOf } from "../../harness/events.ts";

@@ -8,9 +8,14 @@ import { GroupConsumer } from "../../../src/client/group/member/group_consumer.t
 import { connect } from "../../../src/package/client/client.ts";
 import type { ConnectOptions, Decimal, KafkaError, Worker } from "../../../src/package/client/index.d.cts";
 import { freePort } from "../../../scripts/testing/free_ports.ts";
-import { bootstrapOf, sharedBroker, startBroker, temporaryDirectory } from "../../harness/broker.ts";
+import {
+  bootstrapOf,
+  sharedBroker,
+  startBroker,
+  startCluster,
+  temporaryDirectory,
+} from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
-import { startCluster } from "../../harness/cluster.ts";
 import { runCommand } from "../../harness/command.ts";
 import { until } from "../../harness/eventually.ts";
 import { checkClient } from "../../harness/library/cases.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { Client, Consumer } from "../../../src/package/client/index.d.cts";
-import { startCluster } from "../../harness/cluster.ts";
+import { startCluster } from "../../harness/broker.ts";
 import { until } from "../../harness/eventually.ts";
 import { checkOfflinePartition } from "../../harness/library/reading.ts";
 import { clientAt, createTopic, numbers, QUICK_GROUPS, sorted } from "../../harness/library/target.ts";

@@ -30,7 +30,7 @@ import { NETWORK_LAB, NetworkLab } from "../../chaos/namespaces.ts";
 import { observe } from "../../chaos/observers.ts";
 import { readLogs } from "../../chaos/read_logs.ts";
 import { eventually } from "../../harness/eventually.ts";
-import { startCluster, type TestCluster } from "../../harness/cluster.ts";
+import { startCluster, type TestCluster } from "../../harness/broker.ts";
 import { type Requirement, requires } from "../../harness/requires.ts";
 import { Secured } from "../../harness/secured.ts";
 import { TEST_SEED } from "../../harness/sample.ts";

@@ -9,7 +9,7 @@ import { isWell } from "../../chaos/faults.ts";
 import { acknowledged, createLoadTopic, TOPIC, underLoad } from "../../chaos/under_load.ts";
 import { overviewOf } from "../../harness/cluster_state.ts";
 import { eventually } from "../../harness/eventually.ts";
-import { startCluster } from "../../harness/cluster.ts";
+import { startCluster } from "../../harness/broker.ts";
 
 /** How long producers may wait during a rolling restart. */
 const MAX_GAP_MS = 5_000;

@@ -5,8 +5,13 @@
 
 import assert from "node:assert/strict";
 import { freePorts } from "../../../scripts/testing/free_ports.ts";
-import { bootstrapOf, startBroker, StartFailure } from "../../harness/broker.ts";
-import { startCluster, type TestCluster } from "../../harness/cluster.ts";
+import {
+  bootstrapOf,
+  startBroker,
+  startCluster,
+  StartFailure,
+  type TestCluster,
+} from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";
 import { becomes, eventually } from "../../harness/eventually.ts";
 import type { ClusterOverview } from "../../../src/client/admin/overview.ts";

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { createTopics, listTopics } from "../../../src/client/admin/topics.ts";
 import { CoordinatorClient } from "../../../src/client/group/coordinator_client.ts";
 import { commitOffsets, fetchOffsets } from "../../../src/client/group/group_offsets.ts";
-import { startCluster } from "../../harness/cluster.ts";
+import { startCluster } from "../../harness/broker.ts";
 import { until } from "../../harness/eventually.ts";
 
 const committer = { groupId: "g", memberId: "", generationId: -1, groupInstanceId: null };

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
 import { batch } from "../../harness/batches.ts";
-import { startCluster } from "../../harness/cluster.ts";
+import { startCluster } from "../../harness/broker.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { Scrape } from "../../harness/metrics.ts";
 import { produceTo, untilLed } from "../../harness/requests.ts";

@@ -9,7 +9,7 @@ import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
 import { fetch } from "../../../src/common/protocol/messages/01_fetch.ts";
 import type { WireClient } from "../../harness/wire.ts";
 import { eventually } from "../../harness/eventually.ts";
-import { startCluster, type TestCluster } from "../../harness/cluster.ts";
+import { startCluster, type TestCluster } from "../../harness/broker.ts";
 import {
   createFailoverTopic,
   isWhole,

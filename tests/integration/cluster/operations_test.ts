@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
-import { temporaryDirectory } from "../../harness/broker.ts";
-import { startCluster, type TestCluster } from "../../harness/cluster.ts";
+import { startCluster, temporaryDirectory, type TestCluster } from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";
 import { becomes, eventually } from "../../harness/eventually.ts";
 

@@ -1,13 +1,12 @@
 /** The default replication of a new cluster, and the commands that change a topic's replication factor. */
 
 import assert from "node:assert/strict";
-import { bootstrapOf, startBroker, temporaryDirectory } from "../../harness/broker.ts";
+import { bootstrapOf, startBroker, startCluster, temporaryDirectory } from "../../harness/broker.ts";
 import { commands } from "../../harness/command.ts";
 import { becomes, eventually, until } from "../../harness/eventually.ts";
 import { startNodes } from "../../harness/node_cluster.ts";
 import { clientOf } from "../../harness/client.ts";
 import { listTopics } from "../../../src/client/admin/topics.ts";
-import { startCluster } from "../../harness/cluster.ts";
 import { Producer } from "../../../src/client/producer/producer.ts";
 import { storeRecords } from "../../../src/client/producer/store_records.ts";
 import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";

@@ -16,7 +16,7 @@ import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
 import { fetch } from "../../../src/common/protocol/messages/01_fetch.ts";
 import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
 import { listOffsets } from "../../../src/common/protocol/messages/02_list_offsets.ts";
-import { startCluster } from "../../harness/cluster.ts";
+import { startCluster } from "../../harness/broker.ts";
 import { becomes } from "../../harness/eventually.ts";
 import { removeThrottles } from "../../../src/tools/admin/cluster/throttles.ts";
 

@@ -1,8 +1,7 @@
 /** Where the HTTP server listens, what it refuses, and what it says of a node's health. */
 
 import assert from "node:assert/strict";
-import { startBroker, StartFailure } from "../../harness/broker.ts";
-import { startCluster } from "../../harness/cluster.ts";
+import { startBroker, startCluster, StartFailure } from "../../harness/broker.ts";
 import { becomes } from "../../harness/eventually.ts";
 
 function http(name: string, fn: () => Promise<void>): void {

@@ -19,8 +19,7 @@ import { deleteRecords } from "../../../src/common/protocol/messages/21_delete_r
 import { initProducerId } from "../../../src/common/protocol/messages/22_init_producer_id.ts";
 import { addPartitionsToTxn } from "../../../src/common/protocol/messages/24_add_partitions_to_txn.ts";
 import { batch } from "../../harness/batches.ts";
-import { type BrokerProcess, startBroker } from "../../harness/broker.ts";
-import { startCluster, type TestCluster } from "../../harness/cluster.ts";
+import { type BrokerProcess, startBroker, startCluster, type TestCluster } from "../../harness/broker.ts";
 import { becomes, until } from "../../harness/eventually.ts";
 import { GroupMember, subscriptionTo } from "../../harness/group_member.ts";
 import { moves, Scrape, type Watched } from "../../harness/metrics.ts";

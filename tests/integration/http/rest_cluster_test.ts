@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { isWell } from "../../chaos/faults.ts";
 import { eventually } from "../../harness/eventually.ts";
-import { startCluster, type TestCluster } from "../../harness/cluster.ts";
+import { startCluster, type TestCluster } from "../../harness/broker.ts";
 import { Rest } from "../../harness/rest.ts";
 
 const PARTITIONS = 6;

@@ -16,9 +16,9 @@ import {
   type BrokerOptions,
   type BrokerProcess,
   startBroker,
+  startCluster,
   temporaryDirectory,
 } from "../../harness/broker.ts";
-import { startCluster } from "../../harness/cluster.ts";
 import { commands } from "../../harness/command.ts";
 import { becomes, eventually, until } from "../../harness/eventually.ts";
 import { askRaw } from "../../harness/raw_http.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { createTopics } from "../../../src/client/admin/topics.ts";
 import { Producer } from "../../../src/client/producer/producer.ts";
-import { startCluster, type TestCluster } from "../../harness/cluster.ts";
+import { startCluster, type TestCluster } from "../../harness/broker.ts";
 import { Rest } from "../../harness/rest.ts";
 
 const SCHEMAS = 24;

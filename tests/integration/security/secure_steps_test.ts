@@ -10,10 +10,9 @@ import { kafkaJsConsumer, kafkaJsProducer, type Target } from "../../chaos/clien
 import { isWell } from "../../chaos/faults.ts";
 import { History } from "../../chaos/history.ts";
 import { readLogs } from "../../chaos/read_logs.ts";
-import { temporaryDirectory } from "../../harness/broker.ts";
+import { temporaryDirectory, TestCluster } from "../../harness/broker.ts";
 import { TestAuthority } from "../../harness/certificates.ts";
 import { eventually, until } from "../../harness/eventually.ts";
-import { TestCluster } from "../../harness/cluster.ts";
 import { Secured } from "../../harness/secured.ts";
 import { runSluice } from "../../harness/sluice_command.ts";
 

@@ -13,9 +13,8 @@ import {
   restoredBroker,
   type Target,
 } from "../../harness/backups.ts";
-import { startBroker, temporaryDirectory } from "../../harness/broker.ts";
+import { startBroker, startCluster, temporaryDirectory } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
-import { startCluster } from "../../harness/cluster.ts";
 import { commands } from "../../harness/command.ts";
 import { becomes } from "../../harness/eventually.ts";
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
-import { startCluster, type TestCluster } from "../../harness/cluster.ts";
+import { startCluster, type TestCluster } from "../../harness/broker.ts";
 import { commands, runCommand } from "../../harness/command.ts";
 import {
   consumed,

@@ -1,9 +1,8 @@
 /** The pages of the dashboard on a node, a search through a million records, and the moves of a cluster. */
 
 import assert from "node:assert/strict";
-import { bootstrapOf, startBroker, temporaryDirectory } from "../../harness/broker.ts";
+import { bootstrapOf, startBroker, startCluster, temporaryDirectory } from "../../harness/broker.ts";
 import { BROWSER, findBrowser, TestBrowser } from "../../harness/browser.ts";
-import { startCluster } from "../../harness/cluster.ts";
 import { commands, runCommand } from "../../harness/command.ts";
 import { startDashboard } from "../../harness/dashboard_process.ts";
 import { becomes } from "../../harness/eventually.ts";

@@ -4,7 +4,7 @@
  */
 
 import { createTopics } from "../../../src/client/admin/topics.ts";
-import { startCluster } from "../../harness/cluster.ts";
+import { startCluster } from "../../harness/broker.ts";
 import { requires } from "../../harness/requires.ts";
 import { assertCounts, compiled, Instances, KAFKA_STREAMS, Writer } from "./word_count.ts";
 
