@@ -9,7 +9,8 @@ import * as fc from "fast-check";
 import { openApiOf } from "../../src/tools/http/rest/openapi.ts";
 import { routes } from "../../src/tools/http/rest/routes.ts";
 import { type AnySchema, arbitraryOf } from "../harness/json_schema_arbitrary.ts";
-import { startRestNode } from "../harness/rest.ts";
+import { startNode } from "../harness/node.ts";
+import { REST_CONFIGS } from "../harness/rest.ts";
 
 const runs = Number(Deno.env.get("SLUICE_FUZZ_RUNS") ?? 400);
 const document: AnySchema = JSON.parse(JSON.stringify(openApiOf(routes, { version: "1" })));
@@ -162,7 +163,8 @@ async function check(origin: string, asked: Asked): Promise<void> {
 }
 
 Deno.test("fuzzed REST requests generated from the OpenAPI document never get a 5xx status", async () => {
-  await using node = await startRestNode({
+  await using node = await startNode({
+    ...REST_CONFIGS,
     "offsets.topic.num.partitions": "1",
     "group.min.session.timeout.ms": "100",
     "message.max.bytes": "10000",

@@ -1,4 +1,7 @@
-/** A whole node in the process of the test, for tests that need many of them or odd configs. */
+/**
+ * The fixture for nodes in the process of the test, one or a cluster; broker.ts is the fixture for real processes.
+ * These nodes start faster and expose their state, but they cannot be killed or paused.
+ */
 
 import { BrokerConfig } from "../../src/common/config/broker_config.ts";
 import type { Logger, LogLevel } from "../../src/common/core/logger.ts";
@@ -8,12 +11,15 @@ import { Node, type WatchedParts } from "../../src/node/node.ts";
 import type { Address, Network } from "../../src/common/platform/network/network.ts";
 import type { Platform } from "../../src/common/platform/platform.ts";
 import type { Voter } from "../../src/engine/raft/types.ts";
-import { temporaryDirectory } from "./broker.ts";
+import { bootstrapOf, temporaryDirectory } from "./broker.ts";
+import { until } from "./eventually.ts";
 import { testPlatform } from "./platform.ts";
+import { Rest } from "./rest.ts";
 import { runningTime } from "./running_time.ts";
 import type { Partition } from "../../src/engine/broker/replica/partition.ts";
 
-type Settings = Parameters<typeof BrokerConfig.of>[0];
+/** Broker configs by their Kafka names. */
+export type NodeConfigs = Parameters<typeof BrokerConfig.of>[0];
 
 /** What a node said, one line each: level, message, fields. */
 export class RecordingLogger implements Logger {
@@ -44,10 +50,68 @@ export class RecordingLogger implements Logger {
   }
 }
 
+interface NodeOptions {
+  /** Redirects the connections that the node opens. */
+  readonly route?: (address: Address) => Address;
+}
+
+/**
+ * Starts a node. By default it listens on a free port of 127.0.0.1, serves no HTTP and has a temporary data directory.
+ * A {@link BrokerConfig} is used as it is, without these defaults.
+ */
+export async function startNode(
+  configs: NodeConfigs | BrokerConfig = {},
+  options: NodeOptions = {},
+): Promise<TestNode> {
+  const config = configs instanceof BrokerConfig ? configs : BrokerConfig.of({
+    "listeners": "PLAINTEXT://127.0.0.1:0",
+    "http.listen": "off",
+    "log.dirs": temporaryDirectory(),
+    ...configs,
+  });
+  const { route } = options;
+  const logger = new RecordingLogger();
+  const platform = steadyPlatform();
+  const network: Network = route === undefined ? platform.network : {
+    listen: (address, options) => platform.network.listen(address, options),
+    connect: (address, options) => platform.network.connect(route(address), options),
+  };
+  let skippedMs = 0;
+  const clock = { ...platform.clock, monotonicMs: () => platform.clock.monotonicMs() + skippedMs };
+  let parts: WatchedParts | undefined;
+  const node = await Node.start({
+    platform: { ...platform, network, clock },
+    config,
+    logger,
+    onParts: (watched) => void (parts = watched),
+  });
+  const [address] = node.addresses.values();
+  return {
+    node,
+    address: address!,
+    rest: new Rest(() => {
+      if (node.httpAddress === null) throw new Error("the node serves no HTTP");
+      return node.httpAddress;
+    }),
+    log: logger.lines,
+    logger,
+    image: () => parts?.quorum.image ?? emptyImage(""),
+    replicas: () => [...parts?.broker?.partitions() ?? []],
+    broker: () => parts?.broker ?? null,
+    voters: () => parts?.quorum.voters ?? [],
+    gossip: () => parts?.gossip?.sample ?? null,
+    skipTime: (ms) => void (skippedMs += ms),
+    again: () => startNode(new BrokerConfig(config.statics), options),
+    [Symbol.asyncDispose]: () => node.stop(),
+  };
+}
+
 /** A node that serves in this process. */
 export interface TestNode extends AsyncDisposable {
   readonly node: Node;
   readonly address: Address;
+  /** A client of its REST API, without credentials. It needs the config `http.listen`. */
+  readonly rest: Rest;
   readonly log: readonly string[];
   readonly logger: RecordingLogger;
   /** The newest metadata that it has. */
@@ -60,16 +124,43 @@ export interface TestNode extends AsyncDisposable {
   readonly gossip: () => GossipSample | null;
   /** Puts its monotonic clock forward. */
   readonly skipTime: (ms: number) => void;
+  /** Starts a new node with the same configs and data, after this one has stopped. */
+  readonly again: () => Promise<TestNode>;
 }
 
-/** Starts a node on a free port of 127.0.0.1 with a temporary data directory, unless the settings say otherwise. */
-export async function startNode(settings: Settings = {}): Promise<TestNode> {
-  return await startNodeOf(BrokerConfig.of({
-    "listeners": "PLAINTEXT://127.0.0.1:0",
-    "http.listen": "off",
-    "log.dirs": temporaryDirectory(),
-    ...settings,
-  }));
+export interface NodeCluster extends AsyncDisposable {
+  /** By id, from 1 on. */
+  readonly nodes: readonly TestNode[];
+  readonly bootstrap: string;
+}
+
+/** Starts nodes that join the first of them, each with the same configs. */
+export async function startNodes(
+  count: number,
+  configs: NodeConfigs = {},
+): Promise<NodeCluster> {
+  const nodes: TestNode[] = [];
+  const stop = async () => {
+    await Promise.all(nodes.map((one) => one[Symbol.asyncDispose]()));
+  };
+  try {
+    for (let id = 1; id <= count; id++) {
+      const [first] = nodes;
+      const join = first === undefined ? {} : { "cluster.join": bootstrapOf(first.address) };
+      nodes.push(await startNode({ ...configs, "node.id": String(id), ...join }));
+    }
+    // With two voters none may stop, and the third votes a moment after the second.
+    const voters = count % 2 === 0 ? count - 1 : count;
+    await until(() => nodes[0]!.voters().length === voters, `${voters} voters`);
+  } catch (error) {
+    await stop();
+    throw error;
+  }
+  return {
+    nodes,
+    bootstrap: nodes.map(({ address }) => bootstrapOf(address)).join(","),
+    [Symbol.asyncDispose]: stop,
+  };
 }
 
 /** No session of a client in this process ends because the machine stops both for a moment. */
@@ -84,47 +175,5 @@ function steadyPlatform(): Platform {
       after: (delayMs, task) => runningTime.after(delayMs, task),
       sleep: (delayMs) => runningTime.sleep(delayMs),
     },
-  };
-}
-
-/** Starts a node with just these configs. `route` may redirect the connections that it opens. */
-export async function startNodeOf(
-  config: BrokerConfig,
-  route?: (address: Address) => Address,
-): Promise<TestNode> {
-  const logger = new RecordingLogger();
-  let image = () => emptyImage("");
-  let replicas: TestNode["replicas"] = () => [];
-  let broker: TestNode["broker"] = () => null;
-  let voters: TestNode["voters"] = () => [];
-  let gossip: TestNode["gossip"] = () => null;
-  const onParts = (parts: WatchedParts) => {
-    image = () => parts.quorum.image;
-    replicas = () => [...parts.broker?.partitions() ?? []];
-    broker = () => parts.broker;
-    voters = () => parts.quorum.voters;
-    gossip = () => parts.gossip?.sample ?? null;
-  };
-  const platform = steadyPlatform();
-  const network: Network = route === undefined ? platform.network : {
-    listen: (address, options) => platform.network.listen(address, options),
-    connect: (address, options) => platform.network.connect(route(address), options),
-  };
-  let skippedMs = 0;
-  const clock = { ...platform.clock, monotonicMs: () => platform.clock.monotonicMs() + skippedMs };
-  const node = await Node.start({ platform: { ...platform, network, clock }, config, logger, onParts });
-  const [address] = node.addresses.values();
-  return {
-    node,
-    address: address!,
-    log: logger.lines,
-    logger,
-    image: () => image(),
-    replicas: () => replicas(),
-    broker: () => broker(),
-    voters: () => voters(),
-    gossip: () => gossip(),
-    skipTime: (ms) => void (skippedMs += ms),
-    [Symbol.asyncDispose]: () => node.stop(),
   };
 }

@@ -1,7 +1,8 @@
 /** Tests of the schema registry over HTTP, on one node. */
 
 import assert from "node:assert/strict";
-import { type RestNode, startRestNode } from "./rest.ts";
+import { type NodeConfigs, startNode, type TestNode } from "./node.ts";
+import { REST_CONFIGS } from "./rest.ts";
 
 export const V1 = "application/vnd.schemaregistry.v1+json";
 
@@ -15,18 +16,18 @@ export function record(...fields: readonly string[]): { readonly schema: string 
 
 export function registryTest(
   name: string,
-  run: (node: RestNode) => Promise<void>,
-  settings: Parameters<typeof startRestNode>[0] = {},
+  run: (node: TestNode) => Promise<void>,
+  settings: NodeConfigs = {},
 ): void {
   Deno.test(`schema registry: ${name}`, async () => {
-    await using node = await startRestNode(settings);
+    await using node = await startNode({ ...REST_CONFIGS, ...settings });
     await run(node);
   });
 }
 
 /** Sends a request that must be refused with a code, and returns the message. */
 export async function refuses(
-  { rest }: RestNode,
+  { rest }: TestNode,
   code: number,
   method: string,
   path: string,

@@ -1,9 +1,8 @@
-/** The REST interface of a node in the process of the test, asked over HTTP. */
+/** A client of the REST API of a node or a dashboard. */
 
 import assert from "node:assert/strict";
 import type { Address } from "../../src/common/platform/network/network.ts";
-import { LATE_RETENTION } from "./broker.ts";
-import { startNode, type TestNode } from "./node.ts";
+import { bootstrapOf, LATE_RETENTION } from "./broker.ts";
 
 /** What a request was answered with. */
 export interface RestAnswer {
@@ -25,19 +24,20 @@ export interface RestRequest {
 
 /** Asks a REST interface. */
 export class Rest {
-  readonly #base: string;
+  readonly #base: () => string;
   readonly #headers: Readonly<Record<string, string>>;
 
-  /** At an address, or at `http://HOST:PORT`. `login` is `NAME:PASSWORD`. */
-  constructor(at: Address | string, login?: string) {
+  /** `at` is an address, a function that returns one, or `http://HOST:PORT`. `login` is `NAME:PASSWORD`. */
+  constructor(at: Address | (() => Address) | string, login?: string) {
     this.#headers = login === undefined ? {} : { authorization: `Basic ${btoa(login)}` };
-    this.#base = typeof at === "string" ? at : `http://${at.host}:${at.port}`;
+    this.#base = () =>
+      typeof at === "string" ? at : `http://${bootstrapOf(typeof at === "function" ? at() : at)}`;
   }
 
   request(method: string, path: string, options: RestRequest = {}): Promise<Response> {
     const { body, text, signal } = options;
     const content = text ?? (body === undefined ? undefined : JSON.stringify(body));
-    return fetch(this.#base + path, {
+    return fetch(this.#base() + path, {
       method,
       headers: {
         ...(content === undefined ? {} : { "content-type": "application/json" }),
@@ -78,13 +78,5 @@ export class Rest {
   }
 }
 
-/** A node whose REST interface is open. */
-export interface RestNode extends TestNode {
-  readonly rest: Rest;
-}
-
-/** Starts a node with HTTP on a free port. */
-export async function startRestNode(settings: Parameters<typeof startNode>[0] = {}): Promise<RestNode> {
-  const started = await startNode({ "http.listen": "127.0.0.1:0", ...LATE_RETENTION, ...settings });
-  return { ...started, rest: new Rest(started.node.httpAddress!) };
-}
+/** Configs of a node that serves HTTP on a free port. */
+export const REST_CONFIGS = { "http.listen": "127.0.0.1:0", ...LATE_RETENTION };

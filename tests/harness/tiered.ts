@@ -3,7 +3,6 @@
 import { deleteRecords } from "../../src/common/protocol/messages/21_delete_records.ts";
 import { temporaryDirectory } from "./broker.ts";
 import { batch, recordsIn } from "./batches.ts";
-import { startNode, type TestNode } from "./node.ts";
 import { check, createTopic, type Place, produceTo, tryFetch } from "./requests.ts";
 import type { WireClient } from "./wire.ts";
 
@@ -11,7 +10,9 @@ import type { WireClient } from "./wire.ts";
 const SEGMENT_BYTES = 1_000;
 
 /** Configs of a node that looks for work all the time. */
-export function tieredNode(folder: string): Readonly<Record<string, string | number | boolean>> {
+export function tieredNode(
+  folder = temporaryDirectory(),
+): Readonly<Record<string, string | number | boolean>> {
   return {
     "remote.storage.url": `file://${folder}`,
     "remote.log.manager.task.interval.ms": 20,
@@ -23,20 +24,6 @@ export function tieredNode(folder: string): Readonly<Record<string, string | num
 
 /** Configs of a node that keeps no deleted topic for `topic undelete`. */
 export const DELETES_AT_ONCE = { "delete.topic.keep.ms": 0 };
-
-/** A node with a folder for its closed segments. */
-export interface TieredNode {
-  readonly node: TestNode & { readonly again: () => Promise<TestNode> };
-  readonly folder: string;
-}
-
-/** Starts a node with a folder; `again` starts the next one on the same data, when this one has stopped. */
-export async function startTieredNode(settings: Parameters<typeof startNode>[0] = {}): Promise<TieredNode> {
-  const folder = temporaryDirectory();
-  const all = { ...tieredNode(folder), "log.dirs": temporaryDirectory(), ...settings };
-  const node = await startNode(all);
-  return { node: { ...node, again: () => startNode(all) }, folder };
-}
 
 /** The files of a folder whose names end with `suffix`, the oldest segment first. */
 export function storedFiles(folder: string, suffix: string): string[] {

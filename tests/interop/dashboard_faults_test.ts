@@ -6,7 +6,7 @@ import { startCluster } from "../harness/broker.ts";
 import { commands } from "../harness/command.ts";
 import { DemoProcess } from "../harness/demo.ts";
 import { becomes } from "../harness/eventually.ts";
-import { startNodes } from "../harness/node_cluster.ts";
+import { startNodes } from "../harness/node.ts";
 import { requires } from "../harness/requires.ts";
 import { dialog, go, press, rowsOf, shows, submit } from "./console/steps.ts";
 

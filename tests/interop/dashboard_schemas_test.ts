@@ -3,14 +3,15 @@
 import assert from "node:assert/strict";
 import { BROWSER, findBrowser, TestBrowser } from "../harness/browser.ts";
 import { requires } from "../harness/requires.ts";
-import { startRestNode } from "../harness/rest.ts";
+import { startNode } from "../harness/node.ts";
+import { REST_CONFIGS } from "../harness/rest.ts";
 
 const browserPath = findBrowser();
 
 requires(BROWSER).test({
   name: "the dashboard shows a record decoded, with the subject, version and text of its schema",
   async fn() {
-    await using node = await startRestNode();
+    await using node = await startNode(REST_CONFIGS);
     const { rest } = node;
     const schema = JSON.stringify({
       type: "record",
@@ -64,7 +65,7 @@ requires(BROWSER).test({
   name:
     "editing a Protobuf record in the dashboard keeps its message type, and warns that an unknown field is dropped",
   async fn() {
-    await using node = await startRestNode();
+    await using node = await startNode(REST_CONFIGS);
     const { rest } = node;
     const schema = 'syntax = "proto3"; message Charge { string s = 1; } message Refund { string s = 2; }';
     await rest.done("POST", "/subjects/t-value/versions", { schemaType: "PROTOBUF", schema });
@@ -89,7 +90,7 @@ requires(BROWSER).test({
 requires(BROWSER).test({
   name: "a 64-bit Avro long edited in the dashboard is stored with exactly the digits that were entered",
   async fn() {
-    await using node = await startRestNode();
+    await using node = await startNode(REST_CONFIGS);
     const { rest } = node;
     const text = '{"value":1798445024164000001,"valueSchema":{"schema":"\\"long\\""}}';
     await rest.ask("POST", "/topics/avro/produce", { text });
@@ -119,7 +120,7 @@ requires(BROWSER).test({
   name:
     "editing only a record's key in the dashboard keeps the value's bytes, whichever type the value is displayed as",
   async fn() {
-    await using node = await startRestNode();
+    await using node = await startNode(REST_CONFIGS);
     const { rest } = node;
     await using browser = await TestBrowser.open(browserPath!);
     // A NaN with a payload, which is no UTF-8 and has the wrong length for an int.
@@ -144,7 +145,7 @@ requires(BROWSER).test({
 requires(BROWSER).test({
   name: "when a live tail's offset no longer exists, the dashboard shows the offset at which it continues",
   async fn() {
-    await using node = await startRestNode();
+    await using node = await startNode(REST_CONFIGS);
     await node.rest.done("POST", "/topics/t/produce", { value: "a" });
     await using browser = await TestBrowser.open(browserPath!);
     const { page } = await browser.show();
@@ -161,7 +162,7 @@ requires(BROWSER).test({
 requires(BROWSER).test({
   name: "a record resent from the dashboard goes to the same partition as existing records with its key",
   async fn() {
-    await using node = await startRestNode();
+    await using node = await startNode(REST_CONFIGS);
     const { rest } = node;
     const records = Array.from({ length: 30 }, (_, n) => ({ key: `k${n}`, value: "old" }));
     const topics = { plain: ["librdkafka", "delete"], table: ["sarama", "compact"] };

@@ -5,7 +5,7 @@ import type { Page } from "playwright-core";
 import { BrokerConfig } from "../../src/common/config/broker_config.ts";
 import { temporaryDirectory } from "../harness/broker.ts";
 import { BROWSER, findBrowser, TestBrowser } from "../harness/browser.ts";
-import { startNodeOf } from "../harness/node.ts";
+import { startNode } from "../harness/node.ts";
 import { startTeam } from "../harness/permissions/team.ts";
 import { requires } from "../harness/requires.ts";
 import { dialog, go, logIn, press, shows, submit } from "./console/steps.ts";
@@ -22,7 +22,7 @@ requires(BROWSER).test(
       "http.login": true,
       "cluster.first.users": "admin:a",
     });
-    await using node = await startNodeOf(config);
+    await using node = await startNode(config);
     await using browser = await TestBrowser.open(browserPath!);
     const page = (await browser.showTabs(1))[0]!;
     const base = `http://127.0.0.1:${node.node.httpAddress!.port}`;

@@ -11,7 +11,8 @@ import {
 import { BROWSER, findBrowser, TestBrowser } from "../harness/browser.ts";
 import { clientOf } from "../harness/client.ts";
 import { requires } from "../harness/requires.ts";
-import { startRestNode } from "../harness/rest.ts";
+import { startNode } from "../harness/node.ts";
+import { REST_CONFIGS } from "../harness/rest.ts";
 import { createStreamTopics, startInstance, store } from "../harness/stream_world.ts";
 
 const browserPath = findBrowser();
@@ -20,7 +21,7 @@ requires(BROWSER).test({
   name:
     "the dashboard shows a stream application's operators and stores, and the error of a failed deployment",
   async fn() {
-    await using node = await startRestNode({ "group.initial.rebalance.delay.ms": "0" });
+    await using node = await startNode({ ...REST_CONFIGS, "group.initial.rebalance.delay.ms": "0" });
     const bootstrap = [...node.node.addresses.values()];
     using cluster = clientOf(bootstrap);
     await createStreamTopics(cluster, { orders: 2 });

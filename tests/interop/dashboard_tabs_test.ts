@@ -2,14 +2,15 @@
 
 import { BROWSER, findBrowser, TestBrowser } from "../harness/browser.ts";
 import { requires } from "../harness/requires.ts";
-import { startRestNode } from "../harness/rest.ts";
+import { startNode } from "../harness/node.ts";
+import { REST_CONFIGS } from "../harness/rest.ts";
 
 const browserPath = findBrowser();
 
 requires(BROWSER).test({
   name: "seven visible tabs of the dashboard all get responses and live updates",
   async fn() {
-    await using node = await startRestNode();
+    await using node = await startNode(REST_CONFIGS);
     await node.rest.done("POST", "/topics/t/produce", { value: "first" });
     await using browser = await TestBrowser.open(browserPath!);
     const tabs = await browser.showTabs(7);
@@ -34,7 +35,7 @@ requires(BROWSER).test({
 requires(BROWSER).test({
   name: "a tab of the dashboard shows the findings that another tab has requested",
   async fn() {
-    await using node = await startRestNode();
+    await using node = await startNode(REST_CONFIGS);
     await using browser = await TestBrowser.open(browserPath!);
     const [first, second] = await browser.showTabs(2);
     const base = `http://127.0.0.1:${node.node.httpAddress!.port}/`;

@@ -5,7 +5,7 @@ import { startBroker } from "../harness/broker.ts";
 import { BROWSER, findBrowser, TestBrowser } from "../harness/browser.ts";
 import { commands } from "../harness/command.ts";
 import { becomes } from "../harness/eventually.ts";
-import { startNodes } from "../harness/node_cluster.ts";
+import { startNodes } from "../harness/node.ts";
 import { createTopic, offsetOf } from "../harness/requests.ts";
 import { requires } from "../harness/requires.ts";
 import { WireClient } from "../harness/wire.ts";

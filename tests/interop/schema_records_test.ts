@@ -5,14 +5,15 @@ import { bootstrapOf } from "../harness/broker.ts";
 import { runCommand } from "../harness/command.ts";
 import { NEWEST_LIBRDKAFKA } from "../harness/requirements.ts";
 import { requires } from "../harness/requires.ts";
-import { type RestNode, startRestNode } from "../harness/rest.ts";
+import { startNode, type TestNode } from "../harness/node.ts";
+import { REST_CONFIGS } from "../harness/rest.ts";
 
 const python = Deno.env.get("SLUICE_PYTHON");
 const types = ["avro", "json", "protobuf"] as const;
 
-const registryOf = ({ node }: RestNode) => `http://127.0.0.1:${node.httpAddress!.port}`;
+const registryOf = ({ node }: TestNode) => `http://127.0.0.1:${node.httpAddress!.port}`;
 
-async function client(node: RestNode, task: "write" | "read"): Promise<string> {
+async function client(node: TestNode, task: "write" | "read"): Promise<string> {
   assert.ok(python !== undefined, "SLUICE_PYTHON names no interpreter");
   const script = "tests/interop/clients/schema_records.py";
   const args = ["-B", script, registryOf(node), bootstrapOf(node.address), task];
@@ -21,7 +22,7 @@ async function client(node: RestNode, task: "write" | "read"): Promise<string> {
   return new TextDecoder().decode(stdout);
 }
 
-const envOf = (node: RestNode) => ({
+const envOf = (node: TestNode) => ({
   SLUICE_BOOTSTRAP: bootstrapOf(node.address),
   SLUICE_REGISTRY: registryOf(node),
 });
@@ -30,7 +31,7 @@ requires(NEWEST_LIBRDKAFKA).test({
   name:
     "confluent-kafka: Sluice's CLI and REST API decode its serialised records, with the schema id in the value or a header",
   async fn() {
-    await using node = await startRestNode();
+    await using node = await startNode(REST_CONFIGS);
     await client(node, "write");
     for (const type of types) {
       const value = type === "protobuf" ? { id: "7", note: "paid" } : { id: 7, note: "paid" };
@@ -49,7 +50,7 @@ requires(NEWEST_LIBRDKAFKA).test({
 requires(NEWEST_LIBRDKAFKA).test({
   name: "confluent-kafka: its deserialisers read what sluice produce writes",
   async fn() {
-    await using node = await startRestNode();
+    await using node = await startNode(REST_CONFIGS);
     const dir = await Deno.makeTempDir();
     try {
       const fields = `[{"name":"id","type":"long"},{"name":"note","type":["null","string"]}]`;

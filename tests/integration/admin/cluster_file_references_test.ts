@@ -2,13 +2,14 @@
 
 import assert from "node:assert/strict";
 import { commands } from "../../harness/command.ts";
-import { startRestNode } from "../../harness/rest.ts";
+import { startNode } from "../../harness/node.ts";
+import { REST_CONFIGS } from "../../harness/rest.ts";
 
 const base = (field: string) =>
   JSON.stringify({ type: "record", name: "A", fields: [{ name: field, type: "int", default: 0 }] });
 
 Deno.test("an exported schema reference resolves to the same schema in another registry, although versions were deleted", async () => {
-  await using source = await startRestNode();
+  await using source = await startNode(REST_CONFIGS);
   for (const field of ["f1", "f2", "f3"]) {
     await source.rest.done("POST", "/subjects/base/versions", { schema: base(field) });
   }
@@ -21,7 +22,7 @@ Deno.test("an exported schema reference resolves to the same schema in another r
   assert.equal(await commands(source).output("apply -", file), "");
 
   for (const deleted of [[], ["g1", "g2"]]) {
-    await using target = await startRestNode();
+    await using target = await startNode(REST_CONFIGS);
     for (const field of deleted) {
       await target.rest.done("POST", "/subjects/base/versions", { schema: base(field) });
     }

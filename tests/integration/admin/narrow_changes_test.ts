@@ -4,11 +4,13 @@ import assert from "node:assert/strict";
 import { connect } from "../../../src/package/client/client.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { commands } from "../../harness/command.ts";
-import { type RestNode, startRestNode } from "../../harness/rest.ts";
+import { startNode, type TestNode } from "../../harness/node.ts";
+import { REST_CONFIGS } from "../../harness/rest.ts";
 
-let node: RestNode;
+let node: TestNode;
 Deno.test.beforeAll(async () => {
-  node = await startRestNode({
+  node = await startNode({
+    ...REST_CONFIGS,
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     "super.users": "User:ANONYMOUS",
     "offsets.topic.num.partitions": 1,

@@ -14,7 +14,8 @@ import { bootstrapOf } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
 import { commands, runCommand } from "../../harness/command.ts";
 import { checkPlansOfFiles, checkResultsOfFailures } from "../../harness/plan_properties.ts";
-import { type RestNode, startRestNode } from "../../harness/rest.ts";
+import { startNode, type TestNode } from "../../harness/node.ts";
+import { REST_CONFIGS } from "../../harness/rest.ts";
 import { alterQuota } from "../../../src/client/admin/access/quotas.ts";
 
 const AUTHORIZER = {
@@ -22,9 +23,10 @@ const AUTHORIZER = {
   "super.users": "User:ANONYMOUS",
 };
 
-let node: RestNode;
+let node: TestNode;
 Deno.test.beforeAll(async () => {
-  node = await startRestNode({
+  node = await startNode({
+    ...REST_CONFIGS,
     ...AUTHORIZER,
     "offsets.topic.num.partitions": 1,
     "transaction.state.log.num.partitions": 1,
@@ -183,10 +185,14 @@ Deno.test("a dry run with piped output warns on stderr about changes that lose d
 });
 
 Deno.test("with allow.everyone.if.no.acl.found, the plan for the first ACL of a resource reports a lockout risk", async () => {
-  await using open = await startRestNode({ ...AUTHORIZER, "allow.everyone.if.no.acl.found": true });
+  await using open = await startNode({
+    ...REST_CONFIGS,
+    ...AUTHORIZER,
+    "allow.everyone.if.no.acl.found": true,
+  });
   const acl = (resource: string) => ({ user: "ann", operations: ["read"], resources: [resource] });
   await open.rest.done("POST", "/acls", { ...acl("topic:shop-*"), user: "ben" });
-  const riskOf = async ({ rest }: RestNode, resource: string) =>
+  const riskOf = async ({ rest }: TestNode, resource: string) =>
     (await rest.done("POST", "/acls?plan=true", acl(resource))).changes[0].risk;
   assert.deepEqual(
     [

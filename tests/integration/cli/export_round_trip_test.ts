@@ -7,7 +7,8 @@ import { bootstrapOf } from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { holds } from "../../harness/plan_properties.ts";
-import { type RestNode, startRestNode } from "../../harness/rest.ts";
+import { startNode, type TestNode } from "../../harness/node.ts";
+import { REST_CONFIGS } from "../../harness/rest.ts";
 
 const NAMES = ["plain", "*", "<<", ".", "..", "a/b c", "null", "007", "%2e", ":.team:x", ":.team:.."];
 /** The owners of settings that have no versions: a context, and all contexts. */
@@ -37,7 +38,7 @@ type State = typeof states extends fc.Arbitrary<infer S> ? S : never;
 const segmentOf = (name: string) => encodeURIComponent(name.startsWith(":") ? name : `:.:${name}`);
 const keyOf = (name: string) => name === "*" ? ":.:*" : name;
 
-async function sluice({ address, node }: RestNode, words: readonly string[], input = "") {
+async function sluice({ address, node }: TestNode, words: readonly string[], input = "") {
   const target = ["-b", bootstrapOf(address)];
   if (words[0] !== "config") target.push("--registry", `http://127.0.0.1:${node.httpAddress!.port}`);
   const result = await runCommand([...words, ...target], { input });
@@ -46,20 +47,20 @@ async function sluice({ address, node }: RestNode, words: readonly string[], inp
 }
 
 /** A node may take longer to start its helper process for schemas than a command waits for a response. */
-async function startHelper({ rest }: RestNode): Promise<void> {
+async function startHelper({ rest }: TestNode): Promise<void> {
   const { status } = await rest.ask("POST", "/subjects/invalid/versions", {
     body: { schema: '"no such type"' },
   });
   assert.equal(status, 422);
 }
 
-async function apply(node: RestNode, file: string, ...flags: string[]) {
+async function apply(node: TestNode, file: string, ...flags: string[]) {
   await startHelper(node);
   const { stdout, stderr } = await sluice(node, ["apply", "-", "-o", "json", ...flags], file);
   return { names: (JSON.parse(stdout) as ChangeResult[]).map(({ name }) => name), notes: stderr };
 }
 
-async function write(node: RestNode, { subjects, levels, groups }: State): Promise<void> {
+async function write(node: TestNode, { subjects, levels, groups }: State): Promise<void> {
   const { rest } = node;
   for (const { name, versions } of subjects) {
     for (const schema of TYPES.slice(0, versions)) {
@@ -79,7 +80,7 @@ async function write(node: RestNode, { subjects, levels, groups }: State): Promi
 }
 
 /** Reads, without the product's client, the versions, the own config and the effective level of each name. */
-async function read({ rest }: RestNode) {
+async function read({ rest }: TestNode) {
   const all: { subject: string; schema: string }[] = await rest.done("GET", "/schemas?subjectPrefix=:*:");
   const entries = [...NAMES, ...SCOPES].map(async (name) => {
     const own = await rest.ask("GET", `/config/${segmentOf(name)}`);
@@ -113,13 +114,13 @@ const renamed: State = {
 
 Deno.test("applying an export reproduces the cluster except for reported omissions, and --prune makes only the listed changes", () =>
   holds(states, { runs: 5, examples: [renamed] }, async (state) => {
-    await using source = await startRestNode();
-    await using copy = await startRestNode();
+    await using source = await startNode(REST_CONFIGS);
+    await using copy = await startNode(REST_CONFIGS);
     await write(source, state);
     const before = await read(source);
-    const exportOf = (node: RestNode) => sluice(node, ["export", "--only", "schemas", "--only", "groups"]);
+    const exportOf = (node: TestNode) => sluice(node, ["export", "--only", "schemas", "--only", "groups"]);
     // A broker may apply a group's config after the controller has acknowledged it.
-    const untilGroups = (node: RestNode) =>
+    const untilGroups = (node: TestNode) =>
       eventually(async () => {
         const { stdout } = await sluice(node, ["export", "--only", "groups"]);
         assert.equal(stdout.split("consumer.session.timeout.ms").length - 1, state.groups.length);
@@ -166,7 +167,7 @@ function inherited({ levels: [whole, team, everywhere] }: State, name: string): 
 }
 
 Deno.test("apply on a subject alias updates the aliased subject, and refuses a file that declares both the alias and that subject", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   await node.rest.done("POST", "/subjects/real/versions", { schema: '"int"' });
   await node.rest.done("PUT", "/config/nick", { alias: "real" });
   const file = `schemas: { nick: { schema: '"long"' } }`;
@@ -181,7 +182,7 @@ Deno.test("apply on a subject alias updates the aliased subject, and refuses a f
 });
 
 Deno.test("apply --prune checks a new schema version against the compatibility level that the subject has after pruning", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   const fileOf = (type: string, more = "") => `schemas: { x: { schema: '"${type}"', ${more} } }`;
   await apply(node, fileOf("int", "compatibility: NONE"));
   await assert.rejects(apply(node, fileOf("string"), "--prune", "--yes"), /BACKWARD/);

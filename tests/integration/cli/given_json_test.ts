@@ -5,12 +5,13 @@ import * as fc from "fast-check";
 import { commands } from "../../harness/command.ts";
 import { holds } from "../../harness/plan_properties.ts";
 import { freshTopic } from "../../harness/requests.ts";
-import { type RestNode, startRestNode } from "../../harness/rest.ts";
+import { startNode, type TestNode } from "../../harness/node.ts";
+import { REST_CONFIGS } from "../../harness/rest.ts";
 
-const stored = async (node: RestNode, topic: string, format = "%k|%v|%h") =>
+const stored = async (node: TestNode, topic: string, format = "%k|%v|%h") =>
   (await commands(node).run(`consume ${topic} --exit --format ${format}`)).stdout.trimEnd().split("\n");
 
-async function post({ rest }: RestNode, path: string, text: string) {
+async function post({ rest }: TestNode, path: string, text: string) {
   const { status, body } = await rest.ask("POST", path, { text });
   assert.equal(status, 200, JSON.stringify(body));
   return body;
@@ -29,7 +30,7 @@ const { object } = fc.letrec<{ object: string; value: string }>((tie) => ({
 }));
 
 Deno.test("JSON values keep their member order, digits and duplicate members when produced and read through the CLI and REST", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   const examples = ['{"shop":"x","2026":1}', '{"a":1,"a":1.0}', `{"b":"${"x".repeat(200_000)}","1":1,"b":2}`];
   await holds(object, { runs: 12, examples }, async (json) => {
     const topic = freshTopic();
@@ -54,7 +55,7 @@ Deno.test("JSON values keep their member order, digits and duplicate members whe
 });
 
 Deno.test("importing an edited JSON value preserves member order and duplicate members, with and without a schema", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   const [before, after] = ['{"b":1,"7":1.50,"b":2}', '{"b":5,"7":1.50,"b":2}'];
   await post(node, "/topics/p/produce", `{"value":${after},"valueText":${JSON.stringify(before)}}`);
   assert.deepEqual(await stored(node, "p", "%v"), [after]);
@@ -73,7 +74,7 @@ Deno.test("importing an edited JSON value preserves member order and duplicate m
 });
 
 Deno.test("an unpaired surrogate in produced JSON is refused, and never replaced by U+FFFD", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   const half = '"\\ud800"';
   for (
     const text of [
@@ -121,8 +122,8 @@ Deno.test("an unpaired surrogate in produced JSON is refused, and never replaced
 });
 
 Deno.test("an import is refused if its schema id refers to a different schema in the target cluster", async () => {
-  await using source = await startRestNode();
-  await using target = await startRestNode();
+  await using source = await startNode(REST_CONFIGS);
+  await using target = await startNode(REST_CONFIGS);
   const avro = (field: string) =>
     JSON.stringify({ type: "record", name: "R", fields: [{ name: field, type: "int" }] });
   for (const [topic, here, there] of [["same", "a", "a"], ["other", "debit", "credit"], ["missing", "m"]]) {
@@ -149,7 +150,7 @@ Deno.test("an import is refused if its schema id refers to a different schema in
 });
 
 Deno.test("schema show prints the members of a schema in their stored order", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   const schema = '{"properties":{"code":{},"200":{}}}';
   await node.rest.done("POST", "/subjects/s/versions", { schemaType: "JSON", schema });
   const { stdout } = await commands(node).run(

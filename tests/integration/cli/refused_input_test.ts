@@ -4,7 +4,8 @@ import assert from "node:assert/strict";
 import { Field } from "../../../src/tools/admin/cluster_file/field.ts";
 import { CommandError } from "../../../src/common/core/command_error.ts";
 import { commands } from "../../harness/command.ts";
-import { startRestNode } from "../../harness/rest.ts";
+import { startNode } from "../../harness/node.ts";
+import { REST_CONFIGS } from "../../harness/rest.ts";
 
 const schemaOf = (...names: string[]) =>
   JSON.stringify({
@@ -14,7 +15,7 @@ const schemaOf = (...names: string[]) =>
   });
 
 Deno.test("apply, produce and group import refuse or warn about input that conflicts with the cluster's topics, schemas or groups", async (t) => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   const run = commands(node, { usesVariable: true, env: { X: "hunter2" } }).run;
 
   await t.step("apply does not re-register a soft-deleted schema version after a later version", async () => {

@@ -29,7 +29,8 @@ import {
   sleep,
 } from "../../harness/library/target.ts";
 import { record } from "../../harness/registry.ts";
-import { startRestNode } from "../../harness/rest.ts";
+import { startNode } from "../../harness/node.ts";
+import { REST_CONFIGS } from "../../harness/rest.ts";
 import { Secured } from "../../harness/secured.ts";
 
 const shared = sharedBroker({ configs: CASE_CONFIGS });
@@ -334,7 +335,7 @@ Deno.test("client: the retry of a timed-out job starts only after the earlier ha
 });
 
 Deno.test("client: with the registry option, schemas come from that schema registry instead of the cluster's", async () => {
-  await using other = await startRestNode();
+  await using other = await startNode(REST_CONFIGS);
   await other.rest.done("POST", "/subjects/outside-value/versions", record("id"));
   const options = { registry: `http://${bootstrapOf(other.node.httpAddress!)}` };
   await using kafka = await clientAt({ ...target(), options });
@@ -368,7 +369,7 @@ Deno.test("client: values are encoded and decoded with the schema from the clust
 });
 
 Deno.test("client: a decimal keeps all digits when read as a typed value or as JSON", async () => {
-  await using other = await startRestNode();
+  await using other = await startNode(REST_CONFIGS);
   const schema = JSON.stringify({ type: "bytes", logicalType: "decimal", precision: 30, scale: 2 });
   await other.rest.done("POST", "/subjects/sums-value/versions", { schema });
   const registry = `http://${bootstrapOf(other.node.httpAddress!)}`;

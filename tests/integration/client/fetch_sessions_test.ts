@@ -7,10 +7,11 @@ import { fetch, type FetchRequest } from "../../../src/common/protocol/messages/
 import { clientOf } from "../../harness/client.ts";
 import { createCompany, partitionsOf } from "../../harness/company.ts";
 import { until } from "../../harness/eventually.ts";
-import { startRestNode } from "../../harness/rest.ts";
+import { startNode } from "../../harness/node.ts";
+import { REST_CONFIGS } from "../../harness/rest.ts";
 
 async function startReading(settings = {}) {
-  const node = await startRestNode({ "offsets.topic.num.partitions": "1", ...settings });
+  const node = await startNode({ ...REST_CONFIGS, "offsets.topic.num.partitions": "1", ...settings });
   const cluster = clientOf([node.address]);
   const places = partitionsOf((await createCompany(cluster, { size: 0.02 })).topics);
   const connection = await cluster.connectionTo([...cluster.brokers.keys()][0]!);

@@ -7,7 +7,7 @@ import { createTopics } from "../../../src/common/protocol/messages/19_create_to
 import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
 import { batch, valuesIn } from "../../harness/batches.ts";
 import { eventually } from "../../harness/eventually.ts";
-import { type NodeCluster, startNodes } from "../../harness/node_cluster.ts";
+import { type NodeCluster, startNodes } from "../../harness/node.ts";
 import { offsetOf, produceTo, readAll, tryFetch, tryProduce } from "../../harness/requests.ts";
 import { WireClient } from "../../harness/wire.ts";
 

@@ -10,8 +10,7 @@ import { describeLogDirs } from "../../../src/common/protocol/messages/35_descri
 import { temporaryDirectory } from "../../harness/broker.ts";
 import { commands } from "../../harness/command.ts";
 import { becomes } from "../../harness/eventually.ts";
-import { startNode } from "../../harness/node.ts";
-import { startNodes } from "../../harness/node_cluster.ts";
+import { startNode, startNodes } from "../../harness/node.ts";
 import { WireClient } from "../../harness/wire.ts";
 
 Deno.test("a Kafka client gets UNKNOWN_TOPIC_OR_PARTITION for a topic that the controller refuses to create", async () => {

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { bootstrapOf, startBroker, startCluster, temporaryDirectory } from "../../harness/broker.ts";
 import { commands } from "../../harness/command.ts";
 import { becomes, eventually, until } from "../../harness/eventually.ts";
-import { startNodes } from "../../harness/node_cluster.ts";
+import { startNodes } from "../../harness/node.ts";
 import { clientOf } from "../../harness/client.ts";
 import { listTopics } from "../../../src/client/admin/topics.ts";
 import { Producer } from "../../../src/client/producer/producer.ts";

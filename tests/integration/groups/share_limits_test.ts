@@ -19,7 +19,8 @@ import {
   SHARE_CONFIGS,
   ShareMember,
 } from "../../harness/share_member.ts";
-import { fill, startTieredNode } from "../../harness/tiered.ts";
+import { startNode } from "../../harness/node.ts";
+import { fill, tieredNode } from "../../harness/tiered.ts";
 import { WireClient } from "../../harness/wire.ts";
 
 const STATE = "__share_group_state";
@@ -166,7 +167,7 @@ Deno.test("the group.share.* broker configs set the defaults and limits of share
 });
 
 Deno.test("a share group delivers, redelivers and dead-letters records that are in remote storage", async () => {
-  await using node = (await startTieredNode(ONE_SHARD)).node;
+  await using node = await startNode({ ...tieredNode(), ...ONE_SHARD });
   using client = await WireClient.connect(node.address);
   await createTopic(client, "dlq.old", { configs: { "errors.deadletterqueue.group.enable": "true" } });
   const queue = await newQueue(client, {

@@ -15,7 +15,7 @@ import { createCompany, partitionsOf } from "../../harness/company.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { startNode } from "../../harness/node.ts";
 import { produceTo } from "../../harness/requests.ts";
-import { startRestNode } from "../../harness/rest.ts";
+import { REST_CONFIGS } from "../../harness/rest.ts";
 import { WireClient } from "../../harness/wire.ts";
 import { fakeContext } from "../../unit/tools/http/fake_context.ts";
 
@@ -73,7 +73,7 @@ Deno.test("a node's history queries no offsets while nothing changes, and otherw
 });
 
 Deno.test("one scrape reads a time lag for each of many groups, which keep it while they commit", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   using cluster = clientOf([node.address]);
   const timestamp = Date.now() - 3_600_000;
   await node.rest.done("POST", "/topics/t", { partitions: 2 });
@@ -106,7 +106,7 @@ Deno.test("one scrape reads a time lag for each of many groups, which keep it wh
 });
 
 Deno.test("describing a large group measures every lag, counts the unsampled topics, and reads no ACLs", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   using cluster = clientOf([node.address]);
   const { topics } = await createCompany(cluster, { size: 0.25 });
   const timestamp = Date.now() - 3_600_000;

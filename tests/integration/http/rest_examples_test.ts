@@ -3,7 +3,8 @@
 import assert from "node:assert/strict";
 import { debianPackage } from "../../harness/requirements.ts";
 import { requires } from "../../harness/requires.ts";
-import { startRestNode } from "../../harness/rest.ts";
+import { startNode } from "../../harness/node.ts";
+import { REST_CONFIGS } from "../../harness/rest.ts";
 
 const text = Deno.readTextFileSync(new URL("../../../src/manual/rest.md", import.meta.url));
 const examples = [...text.matchAll(/```sh\n([\s\S]*?)```/g)].flatMap(([, block]) =>
@@ -13,7 +14,8 @@ const examples = [...text.matchAll(/```sh\n([\s\S]*?)```/g)].flatMap(([, block])
 requires(debianPackage("curl")).test(
   "every example command in the REST documentation succeeds against a node",
   async () => {
-    await using node = await startRestNode({
+    await using node = await startNode({
+      ...REST_CONFIGS,
       "offsets.topic.num.partitions": "1",
       "group.initial.rebalance.delay.ms": "0",
     });

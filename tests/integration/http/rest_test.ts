@@ -9,11 +9,16 @@ import type { Route } from "../../../src/tools/http/rest/route.ts";
 import { bootstrapOf, temporaryDirectory } from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";
 import { becomes } from "../../harness/eventually.ts";
-import { Rest, type RestNode, startRestNode } from "../../harness/rest.ts";
+import { startNode, type TestNode } from "../../harness/node.ts";
+import { Rest, REST_CONFIGS } from "../../harness/rest.ts";
 
-let node: RestNode;
+let node: TestNode;
 Deno.test.beforeAll(async () => {
-  node = await startRestNode({ "offsets.topic.num.partitions": "1", "message.max.bytes": "100000" });
+  node = await startNode({
+    ...REST_CONFIGS,
+    "offsets.topic.num.partitions": "1",
+    "message.max.bytes": "100000",
+  });
 });
 Deno.test.afterAll(async () => await node[Symbol.asyncDispose]());
 
@@ -698,7 +703,7 @@ Deno.test("an unknown REST path gets 404 with a problem details JSON body", asyn
 
 Deno.test("an origin listed in http.allowed.origins gets CORS headers on preflight and actual requests", async () => {
   const origin = "https://console.example";
-  await using open = await startRestNode({ "http.allowed.origins": origin });
+  await using open = await startNode({ ...REST_CONFIGS, "http.allowed.origins": origin });
   const headers = { origin };
   const asked = await open.rest.request("OPTIONS", "/topics/t/produce", { headers });
   assert.equal(asked.status, 204);
@@ -747,7 +752,8 @@ Deno.test("a request with a foreign Host header gets 421, and a write with a for
 });
 
 Deno.test("REST and the dashboard accept a Host header with the node's advertised or allowed name, and return 421 for others", async () => {
-  await using named = await startRestNode({
+  await using named = await startNode({
+    ...REST_CONFIGS,
     "advertised.listeners": "PLAINTEXT://Broker-1.example:9092",
     "http.allowed.hosts": "console.example",
   });
@@ -761,7 +767,7 @@ Deno.test("REST and the dashboard accept a Host header with the node's advertise
 });
 
 Deno.test("a chunked body within http.max.body.bytes is accepted, and a longer body gets 413", async () => {
-  await using small = await startRestNode({ "http.max.body.bytes": "100000" });
+  await using small = await startNode({ ...REST_CONFIGS, "http.max.body.bytes": "100000" });
   const { rest } = small;
   await rest.done("POST", "/topics/t", {});
   const { host, port } = small.node.httpAddress!;
@@ -816,7 +822,7 @@ Deno.test("GET /openapi.json returns the OpenAPI document with all paths as appl
 });
 
 Deno.test("an open event stream ends when the node stops", async () => {
-  const stopping = await startRestNode();
+  const stopping = await startNode(REST_CONFIGS);
   const rest = new Rest(stopping.node.httpAddress!);
   await rest.done("POST", "/topics/t", {});
   await rest.done("POST", "/topics/t/produce", { value: 1 });
@@ -829,7 +835,7 @@ Deno.test("an open event stream ends when the node stops", async () => {
 Deno.test("requests in progress finish when the node stops, and acknowledged records survive a restart", async () => {
   const directory = temporaryDirectory();
   const settings = { "log.dirs": directory };
-  const first = await startRestNode(settings);
+  const first = await startNode({ ...REST_CONFIGS, ...settings });
   await first.rest.done("POST", "/topics/t", {});
   const answers: (number | "closed")[] = [];
   let isOver = false;
@@ -849,7 +855,7 @@ Deno.test("requests in progress finish when the node stops, and acknowledged rec
   kinds.delete("closed");
   kinds.delete(503);
   assert.deepEqual([...kinds], [200]);
-  await using second = await startRestNode(settings);
+  await using second = await startNode({ ...REST_CONFIGS, ...settings });
   const { endOffset } = await second.rest.done("GET", "/topics/t/partitions/0");
   assert.ok(endOffset >= answers.filter((one) => one === 200).length);
 });

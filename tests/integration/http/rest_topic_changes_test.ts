@@ -4,7 +4,8 @@ import assert from "node:assert/strict";
 import * as fc from "fast-check";
 import { PARTITIONERS } from "../../../src/client/partitioner.ts";
 import { eventually } from "../../harness/eventually.ts";
-import { Rest, startRestNode } from "../../harness/rest.ts";
+import { startNode } from "../../harness/node.ts";
+import { Rest, REST_CONFIGS } from "../../harness/rest.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { startDashboard } from "../../harness/dashboard_process.ts";
 
@@ -39,7 +40,8 @@ async function placesOf(rest: Rest, value: string): Promise<string[]> {
 
 for (const server of ["a node", "sluice dashboard"]) {
   Deno.test(`REST writes to ${server} are stored once, in the partitions of the current topic, however the topic changes`, async () => {
-    await using node = await startRestNode({
+    await using node = await startNode({
+      ...REST_CONFIGS,
       "auto.create.topics.enable": "false",
       "transaction.state.log.num.partitions": "1",
     });
@@ -87,7 +89,7 @@ for (const server of ["a node", "sluice dashboard"]) {
 }
 
 Deno.test("/consume refuses the offsets of a topic that was recreated, whether or not the new one has them", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   const { rest } = node;
   const path = "/topics/t/partitions/0/consume";
   await write(rest, "all", { value: "old" });
@@ -104,7 +106,7 @@ Deno.test("/consume refuses the offsets of a topic that was recreated, whether o
 });
 
 Deno.test("sluice dashboard follows a change of key.partitioner with the next write", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   await using dashboard = await startDashboard(["-b", bootstrapOf(node.address)]);
   await node.rest.done("POST", "/topics/t", { partitions: 5 });
   for (const hash of ["java", "librdkafka", "sarama"] as const) {

@@ -6,7 +6,7 @@ import { BrokerConfig } from "../../../src/common/config/broker_config.ts";
 import { temporaryDirectory } from "../../harness/broker.ts";
 import { eventually } from "../../harness/eventually.ts";
 import { commandsFor, CONFIGS } from "../../harness/mirror_commands.ts";
-import { startNode, startNodeOf } from "../../harness/node.ts";
+import { startNode } from "../../harness/node.ts";
 
 Deno.test("a mirror in a data directory written by the first release keeps copying, and can be promoted", async () => {
   const unpacked = temporaryDirectory();
@@ -14,9 +14,9 @@ Deno.test("a mirror in a data directory written by the first release keeps copyi
   assert((await new Deno.Command("tar", { args: ["-xzf", archive, "-C", unpacked] }).output()).success);
   const storedPort = Number(Deno.readTextFileSync(`${unpacked}/source_port`));
   await using source = await startNode({ ...CONFIGS, "log.dirs": `${unpacked}/source` });
-  await using target = await startNodeOf(
+  await using target = await startNode(
     BrokerConfig.of({ ...CONFIGS, "listeners": "PLAINTEXT://127.0.0.1:0", "log.dirs": `${unpacked}/target` }),
-    (address) => address.port === storedPort ? source.address : address,
+    { route: (address) => address.port === storedPort ? source.address : address },
   );
   const [atSource, { run, done }] = [commandsFor(source).done, commandsFor(target)];
   assert.match((await run("produce orders", "refused\n")).stderr, /read-only mirror/);

@@ -3,11 +3,12 @@
 import assert from "node:assert/strict";
 import { bootstrapOf, temporaryDirectory } from "../../harness/broker.ts";
 import { commands } from "../../harness/command.ts";
-import { startRestNode } from "../../harness/rest.ts";
+import { startNode } from "../../harness/node.ts";
+import { REST_CONFIGS } from "../../harness/rest.ts";
 
 Deno.test("when --context and environment variables name different clusters, the context wins or a warning is printed", async (t) => {
-  await using production = await startRestNode();
-  await using test = await startRestNode();
+  await using production = await startNode(REST_CONFIGS);
+  await using test = await startNode(REST_CONFIGS);
   const home = temporaryDirectory();
   const run = commands(null, { env: { XDG_CONFIG_HOME: home } }).run;
   const SLUICE_BOOTSTRAP = bootstrapOf(production.address);

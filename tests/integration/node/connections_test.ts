@@ -5,10 +5,11 @@ import { bootstrapOf } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
 import { runCommand } from "../../harness/command.ts";
 import { becomes } from "../../harness/eventually.ts";
-import { Rest, startRestNode } from "../../harness/rest.ts";
+import { startNode } from "../../harness/node.ts";
+import { Rest, REST_CONFIGS } from "../../harness/rest.ts";
 
 Deno.test("GET /cluster/connections and the CLI list each connection with its client id and traffic until the connection closes", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   const rest = new Rest(`http://127.0.0.1:${node.node.httpAddress!.port}`);
   const list = (query = "") => rest.done("GET", `/cluster/connections?${query}`);
   assert.deepEqual(await list(), { connections: [], total: 0, unlisted: [] });

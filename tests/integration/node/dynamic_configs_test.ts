@@ -6,8 +6,7 @@ import { createTopics } from "../../../src/common/protocol/messages/19_create_to
 import { describeProducers } from "../../../src/common/protocol/messages/61_describe_producers.ts";
 import { batch } from "../../harness/batches.ts";
 import { becomes } from "../../harness/eventually.ts";
-import { startNode, type TestNode } from "../../harness/node.ts";
-import { startNodes } from "../../harness/node_cluster.ts";
+import { startNode, startNodes, type TestNode } from "../../harness/node.ts";
 import { createTopic, produceTo, setConfigs } from "../../harness/requests.ts";
 import { encodeRequest, WireClient } from "../../harness/wire.ts";
 

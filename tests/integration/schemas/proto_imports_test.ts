@@ -3,7 +3,8 @@
 import assert from "node:assert/strict";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";
-import { type RestNode, startRestNode } from "../../harness/rest.ts";
+import { startNode, type TestNode } from "../../harness/node.ts";
+import { REST_CONFIGS } from "../../harness/rest.ts";
 
 const ORDER = '{"id":"o1","total":{"cents":5,"currency":"USD"}}\n';
 const FILES = {
@@ -19,7 +20,7 @@ const FILES = {
   "uses_broken.proto": 'import "broken.proto"; message M {}',
 };
 
-async function shellFor({ address }: RestNode, registry?: string) {
+async function shellFor({ address }: TestNode, registry?: string) {
   const dir = await Deno.makeTempDir();
   await Deno.mkdir(`${dir}/shop`);
   const write = (name: string, text: string) =>
@@ -36,7 +37,7 @@ async function shellFor({ address }: RestNode, registry?: string) {
   return { run, done, write, [Symbol.asyncDispose]: () => Deno.remove(dir, { recursive: true }) };
 }
 
-async function referencesOf({ rest }: RestNode, subject: string): Promise<string[]> {
+async function referencesOf({ rest }: TestNode, subject: string): Promise<string[]> {
   const { references } = await rest.done("GET", `/subjects/${encodeURIComponent(subject)}/versions/latest`);
   return references.map((one: Record<string, string>) =>
     `${one["name"]}=${one["subject"]}:${one["version"]}`
@@ -44,7 +45,7 @@ async function referencesOf({ rest }: RestNode, subject: string): Promise<string
 }
 
 Deno.test("cli: records without a schema id are written and read with a .proto file that has imports", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   await using shell = await shellFor(node);
   await shell.done("produce t --schema DIR/order.proto --no-register", ORDER);
   assert.equal(await shell.done("consume t --exit --format %v{hex}"), "0a026f31120408051001\n");
@@ -57,7 +58,7 @@ Deno.test("cli: records without a schema id are written and read with a .proto f
 
 Deno.test("cli produce: imported files are registered as subjects that are named by their import path", async () => {
   for (const namesRegistry of [true, false]) {
-    await using node = await startRestNode();
+    await using node = await startNode(REST_CONFIGS);
     const url = `http://127.0.0.1:${node.node.httpAddress!.port}`;
     await using shell = await shellFor(node, namesRegistry ? url : undefined);
     assert.notEqual((await shell.run("produce t --schema DIR/order.proto", '{"id":1}\n')).code, 0);
@@ -80,7 +81,7 @@ Deno.test("cli produce: imported files are registered as subjects that are named
 });
 
 Deno.test("cli schema: register plans the imported files, check needs them, and --reference takes their place", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   await using shell = await shellFor(node, `http://127.0.0.1:${node.node.httpAddress!.port}`);
   const { stdout, stderr } = await shell.run("schema register a DIR/order.proto --dry-run");
   assert.match(stdout + stderr, /shop\/currency.proto[^]*shop\/money.proto[^]*\ta\t/);

@@ -4,7 +4,8 @@ import assert from "node:assert/strict";
 import { freePort } from "../../../scripts/testing/free_ports.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { type CommandResult, commands } from "../../harness/command.ts";
-import { type RestNode, startRestNode } from "../../harness/rest.ts";
+import { startNode, type TestNode } from "../../harness/node.ts";
+import { REST_CONFIGS } from "../../harness/rest.ts";
 
 interface Shell {
   /** Runs `sluice schema WORDS...`. */
@@ -25,7 +26,7 @@ function shellOf(env: Readonly<Record<string, string>>): Shell {
   };
 }
 
-const registryOf = ({ node }: RestNode) => `http://127.0.0.1:${node.httpAddress!.port}`;
+const registryOf = ({ node }: TestNode) => `http://127.0.0.1:${node.httpAddress!.port}`;
 
 const record = (...fields: string[]) => {
   const typed = fields.map((name) => ({ name, type: "int" }));
@@ -34,7 +35,7 @@ const record = (...fields: string[]) => {
 const withDefault = (text: string) => text.replace(/}]}$/, `,"default":0}]}`);
 
 Deno.test("cli schema: register prints the new schema id, and check and register exit with 1 for an incompatible schema", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   const { run, done } = shellOf({ SLUICE_REGISTRY: registryOf(node) });
   assert.equal(await done(["list"]), "");
   assert.equal(await done(["check", "orders-value", "-"], record("a")), "");
@@ -70,7 +71,7 @@ Deno.test("cli schema: register prints the new schema id, and check and register
 });
 
 Deno.test("cli schema: register detects the same schema regardless of platform-specific file names and line endings", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   const { done } = shellOf({ SLUICE_REGISTRY: registryOf(node) });
   const dir = await Deno.makeTempDir();
   const lines = [`syntax = "proto3";`, "// An order", "message Order {", "  int64 id = 1;", "}", ""];
@@ -91,8 +92,8 @@ Deno.test("cli schema: register detects the same schema regardless of platform-s
 });
 
 Deno.test("cli schema: an import into another registry keeps the schema ids", async () => {
-  await using first = await startRestNode();
-  await using second = await startRestNode();
+  await using first = await startNode(REST_CONFIGS);
+  await using second = await startNode(REST_CONFIGS);
   const from = shellOf({ SLUICE_REGISTRY: registryOf(first) });
   const to = shellOf({ SLUICE_REGISTRY: registryOf(second) });
   await from.done(["register", "gone", "-"], record("z"));
@@ -118,11 +119,11 @@ Deno.test("cli schema: an import into another registry keeps the schema ids", as
 });
 
 Deno.test("cli schema: an import also copies deleted versions, compatibility levels and used ids, so that no id is reused", async () => {
-  await using first = await startRestNode();
-  await using second = await startRestNode();
+  await using first = await startNode(REST_CONFIGS);
+  await using second = await startNode(REST_CONFIGS);
   const from = shellOf({ SLUICE_REGISTRY: registryOf(first) });
   const to = shellOf({ SLUICE_REGISTRY: registryOf(second) });
-  const register = async ({ rest }: RestNode, subject: string, schema: string, references: object[] = []) =>
+  const register = async ({ rest }: TestNode, subject: string, schema: string, references: object[] = []) =>
     (await rest.done("POST", `/subjects/${subject}/versions`, { schema, references })).id;
   await register(first, "money", record("a"));
   const user = `{"type":"record","name":"User","fields":[{"name":"order","type":"Order"}]}`;
@@ -170,7 +171,7 @@ Deno.test("cli schema: an import also copies deleted versions, compatibility lev
 
 Deno.test("cli schema: given only a bootstrap address, commands find the cluster's schema registry, even on an ephemeral port", async () => {
   for (const port of [freePort(), 0]) {
-    await using node = await startRestNode({ "http.listen": `127.0.0.1:${port}` });
+    await using node = await startNode({ ...REST_CONFIGS, "http.listen": `127.0.0.1:${port}` });
     const { done } = shellOf({ SLUICE_BOOTSTRAP: bootstrapOf(node.address) });
     assert.equal(await done(["register", "a", "-"], record("a")), "1\n");
     assert.equal(await done(["list"]), "a\t1\t1\tAVRO\n");
@@ -178,7 +179,11 @@ Deno.test("cli schema: given only a bootstrap address, commands find the cluster
 });
 
 Deno.test("cli schema: a registry that requires a login gives a 401 error with a hint without --user, and succeeds with --user", async () => {
-  await using node = await startRestNode({ "http.login": true, "cluster.first.users": "alice:pass:wörd" });
+  await using node = await startNode({
+    ...REST_CONFIGS,
+    "http.login": true,
+    "cluster.first.users": "alice:pass:wörd",
+  });
   const env = { SLUICE_REGISTRY: registryOf(node) };
   const { code, stderr } = await shellOf(env).run(["list"]);
   assert.equal(code, 1);
@@ -200,7 +205,7 @@ Deno.test("cli schema: an unreachable registry exits with 3, and an invalid --re
 });
 
 Deno.test("cli schema: with --dry-run, each mutating command prints its plan and leaves the registry unchanged", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   const { done } = shellOf({ SLUICE_REGISTRY: registryOf(node) });
   await done(["register", "a", "-"], '"int"');
   const before = await done(["export"]);
@@ -230,7 +235,7 @@ Deno.test("cli schema: with --dry-run, each mutating command prints its plan and
 });
 
 Deno.test("cli schema: compatibility levels and modes can be shown, set and unset, globally and per subject", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   const { run, done } = shellOf({ SLUICE_REGISTRY: registryOf(node) });
   assert.equal(await done(["compatibility"]), "BACKWARD\n");
   assert.equal(await done(["compatibility", "--to", "full"]), "");

@@ -3,10 +3,11 @@
 import assert from "node:assert/strict";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";
-import { type RestNode, startRestNode } from "../../harness/rest.ts";
+import { startNode, type TestNode } from "../../harness/node.ts";
+import { REST_CONFIGS } from "../../harness/rest.ts";
 
 async function copy(
-  node: RestNode,
+  node: TestNode,
   versions: readonly { readonly subject: string; readonly [field: string]: unknown }[],
 ) {
   const lines = versions.map((one) => {
@@ -25,7 +26,7 @@ async function copy(
 }
 
 Deno.test("schema registry: imported versions can be read, looked up and followed by new versions, even if they do not parse", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   const { rest } = node;
   const ruleSet = {
     domainRules: [{ name: "r", kind: "CONDITION", mode: "WRITE", type: "CEL", disabled: false }],
@@ -71,7 +72,7 @@ Deno.test("schema registry: imported versions can be read, looked up and followe
 });
 
 Deno.test("sluice consume: a record's schema comes from the broker, without HTTP and without reading _schemas", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   await copy(node, [{ subject: "t-value", id: 1, schema: `"string"` }]);
   const env = { SLUICE_BOOTSTRAP: bootstrapOf(node.address) };
   const fetchedBytes = async () =>

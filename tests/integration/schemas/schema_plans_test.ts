@@ -20,13 +20,14 @@ import { versionsOf } from "../../../src/tools/admin/schemas/registry_reader.ts"
 import { RegistryClient } from "../../../src/tools/access/schemas/registry_client.ts";
 import { denoPlatform } from "../../../src/common/platform/adapters/deno/deno.ts";
 import { holds } from "../../harness/plan_properties.ts";
-import { type RestNode, startRestNode } from "../../harness/rest.ts";
+import { startNode, type TestNode } from "../../harness/node.ts";
+import { REST_CONFIGS } from "../../harness/rest.ts";
 
-let node: RestNode;
+let node: TestNode;
 let registry: RegistryApi;
 let subjects = 0;
 Deno.test.beforeAll(async () => {
-  node = await startRestNode();
+  node = await startNode(REST_CONFIGS);
   const url = `http://127.0.0.1:${node.node.httpAddress!.port}`;
   registry = new RegistryClient({ url, login: null, credentials: null }, denoPlatform());
 });

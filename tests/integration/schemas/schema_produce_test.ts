@@ -6,7 +6,8 @@ import { Buffer } from "node:buffer";
 import { connect } from "../../../src/package/client/client.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { commands, runCommand } from "../../harness/command.ts";
-import { Rest, type RestNode, startRestNode } from "../../harness/rest.ts";
+import { startNode, type TestNode } from "../../harness/node.ts";
+import { Rest, REST_CONFIGS } from "../../harness/rest.ts";
 
 const proto = `syntax = "proto3"; package acme;
 message Order { int32 id = 1; message Line { int32 n = 1; } }
@@ -15,7 +16,7 @@ const avro = `{"type":"record","name":"Order","namespace":"acme","fields":[{"nam
 const json = `{"type":"object","properties":{"id":{"type":"integer"}},"required":["id"]}`;
 
 /** Runs commands against a node, in a folder of schema files. */
-async function shellFor({ node, address }: RestNode) {
+async function shellFor({ node, address }: TestNode) {
   const dir = await Deno.makeTempDir();
   const files = {
     "order.proto": proto,
@@ -44,7 +45,7 @@ async function shellFor({ node, address }: RestNode) {
 const shown = (id: number, data: string) => `00${id.toString(16).padStart(8, "0")}${data}\n`;
 
 Deno.test("cli produce: JSON lines are encoded in Confluent's wire format with an Avro, JSON Schema or Protobuf schema", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   await using shell = await shellFor(node);
   const { done } = shell;
   const line = `{"id": 7}\n`;
@@ -69,7 +70,7 @@ Deno.test("cli produce: JSON lines are encoded in Confluent's wire format with a
 });
 
 Deno.test("cli produce: --message selects a Protobuf message, whose indexes are encoded as by Confluent's serializers", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   await using shell = await shellFor(node);
   const { run, done } = shell;
   await done("produce p --schema DIR/order.proto --message Refund", `{"parts":{}}`);
@@ -87,7 +88,7 @@ Deno.test("cli produce: --message selects a Protobuf message, whose indexes are 
 });
 
 Deno.test("cli produce: --key-schema encodes the keys of both plain line input and JSON input", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   await using shell = await shellFor(node);
   const { done } = shell;
   const schemas = "--schema DIR/order.avsc --key-schema DIR/id.json";
@@ -117,7 +118,7 @@ Deno.test("cli produce: --key-schema encodes the keys of both plain line input a
 });
 
 Deno.test("cli produce: a line that violates the schema is reported with its line number and field, and the others are stored", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   await using shell = await shellFor(node);
   const { run, done } = shell;
   const lines = `{"id":1}\n{"id":"x"}\nnonsense\n{"id":2}\n`;
@@ -141,7 +142,7 @@ Deno.test("cli produce: a line that violates the schema is reported with its lin
 });
 
 Deno.test("cli produce: if the schema cannot be found or loaded, the command fails with the reason and sends no records", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   await using shell = await shellFor(node);
   const { run, done } = shell;
   const port = freePort();
@@ -168,7 +169,11 @@ Deno.test("cli produce: if the schema cannot be found or loaded, the command fai
 });
 
 Deno.test("cli produce, consume: basic.auth.user.info from a Confluent client config authenticates to the schema registry", async () => {
-  await using node = await startRestNode({ "http.login": true, "cluster.first.users": "alice:pass:wörd" });
+  await using node = await startNode({
+    ...REST_CONFIGS,
+    "http.login": true,
+    "cluster.first.users": "alice:pass:wörd",
+  });
   const dir = await Deno.makeTempDir();
   try {
     const url = `http://127.0.0.1:${node.node.httpAddress!.port}`;
@@ -193,7 +198,8 @@ Deno.test("cli produce, consume: basic.auth.user.info from a Confluent client co
 
 Deno.test("cli produce, consume: permissions on a topic grant access to its schemas, and to no others", async () => {
   const port = freePort();
-  await using node = await startRestNode({
+  await using node = await startNode({
+    ...REST_CONFIGS,
     "http.listen": `127.0.0.1:${port}`,
     "http.login": true,
     "listener.security.protocol.map": "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
@@ -232,7 +238,7 @@ Deno.test("cli produce, consume: permissions on a topic grant access to its sche
 });
 
 Deno.test("cli produce: warns if consumers would resolve the written schema id to a different schema in another schema context", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   await using shell = await shellFor(node);
   await shell.done("schema register other-value DIR/order.json");
   await shell.done("schema register :.team:a-value DIR/order.avsc");
@@ -251,7 +257,7 @@ Deno.test("cli produce: warns if consumers would resolve the written schema id t
 });
 
 Deno.test("a filter sees the 64-bit integers of Protobuf as numbers, and the output keeps them as strings", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   await using shell = await shellFor(node);
   const [over, under] = [
     '{"id":"12","spent":"1200","limit":"900"}',
@@ -274,8 +280,8 @@ Deno.test("a filter sees the 64-bit integers of Protobuf as numbers, and the out
 });
 
 Deno.test("cli produce: a decoded export is refused if the target lacks its schema id", async () => {
-  await using source = await startRestNode();
-  await using target = await startRestNode();
+  await using source = await startNode(REST_CONFIGS);
+  await using target = await startNode(REST_CONFIGS);
   await using from = await shellFor(source);
   await using to = await shellFor(target);
   await from.done("produce orders --schema DIR/order.avsc", `{"id":7}\n`);
@@ -287,7 +293,7 @@ Deno.test("cli produce: a decoded export is refused if the target lacks its sche
 });
 
 Deno.test("cli consume: a .proto file with several messages needs --message", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   await using shell = await shellFor(node);
   await shell.done(
     "produce bare --no-register --schema DIR/order.proto --message Refund.Reason",
@@ -307,7 +313,7 @@ Deno.test("cli consume: a .proto file with several messages needs --message", as
 });
 
 Deno.test("cli consume: a group commits no record that was not read as requested", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   await using shell = await shellFor(node);
   await shell.done("produce orders --schema DIR/order.avsc", `{"id":7}\n`);
   const unknownId = Uint8Array.of(0, 0, 0, 0, 9, 2).toBase64();
@@ -329,7 +335,7 @@ Deno.test("cli consume: a group commits no record that was not read as requested
 });
 
 Deno.test("cli produce: refused input creates no topic and registers no schema", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   await using shell = await shellFor(node);
   const refused = [
     ["--schema DIR/order.avsc", `{"id":"seven"}\n`],
@@ -347,8 +353,8 @@ Deno.test("cli produce: refused input creates no topic and registers no schema",
 });
 
 Deno.test("client: a record keeps its schema id only within its cluster", async () => {
-  await using source = await startRestNode();
-  await using target = await startRestNode();
+  await using source = await startNode(REST_CONFIGS);
+  await using target = await startNode(REST_CONFIGS);
   await using shell = await shellFor(source);
   await shell.done("produce orders --schema DIR/order.avsc", `{"id":7}\n`);
   await using reader = await connect(bootstrapOf(source.address));
@@ -363,7 +369,7 @@ Deno.test("client: a record keeps its schema id only within its cluster", async 
 });
 
 Deno.test("cli produce: --schema takes a version of a subject or an id, from the brokers or from a named registry", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   for (const schema of ['"int"', '"long"']) {
     await node.rest.done("POST", "/subjects/n-value/versions", { schema });
   }

@@ -6,9 +6,10 @@ import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
 import { parserOf } from "../../../src/common/schemas/parse.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";
-import { type RestNode, startRestNode } from "../../harness/rest.ts";
+import { startNode, type TestNode } from "../../harness/node.ts";
+import { REST_CONFIGS } from "../../harness/rest.ts";
 
-const registryOf = ({ node }: RestNode) => `http://127.0.0.1:${node.httpAddress!.port}`;
+const registryOf = ({ node }: TestNode) => `http://127.0.0.1:${node.httpAddress!.port}`;
 
 const texts = {
   AVRO: `{"type":"record","name":"Order","fields":[{"name":"id","type":"int"}]}`,
@@ -24,7 +25,7 @@ function framed(id: number, data: Uint8Array): Uint8Array {
 const hexToBase64 = (hex: string) => Uint8Array.fromHex(hex).toBase64();
 
 /** Registers a schema of each type, and gives the record of `{"id":N}` that each one makes. */
-async function registered(node: RestNode): Promise<Uint8Array[]> {
+async function registered(node: TestNode): Promise<Uint8Array[]> {
   const records = [];
   for (const [type, text] of Object.entries(texts)) {
     const words = ["schema", "register", `${type}-value`, "-", "--type", type.toLowerCase()];
@@ -48,7 +49,7 @@ async function produce(env: Record<string, string>, values: readonly Uint8Array[
 }
 
 Deno.test("cli consume: records with a schema are printed as JSON, and all others unchanged", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   const env = { SLUICE_BOOTSTRAP: bootstrapOf(node.address) };
   const records = await registered(node);
   const unknown = framed(99, encodeUtf8("x"));
@@ -82,7 +83,7 @@ Deno.test("cli consume: records with a schema are printed as JSON, and all other
 });
 
 Deno.test("cli consume: a record whose schema is identified in a record header is decoded with that schema", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   const env = { SLUICE_BOOTSTRAP: bootstrapOf(node.address) };
   await registered(node);
   const headers = { "confluent-accept-unknown-properties": "true" };
@@ -113,7 +114,7 @@ Deno.test("cli consume: a record whose schema is identified in a record header i
 });
 
 Deno.test("cli consume: an unavailable registry is reported once, and the raw bytes are printed", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   const env = { SLUICE_BOOTSTRAP: bootstrapOf(node.address) };
   await produce(env, [framed(1, encodeUtf8("a")), framed(2, encodeUtf8("b"))], encodeUtf8("k"));
   const port = freePort();

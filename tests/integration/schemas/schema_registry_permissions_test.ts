@@ -4,14 +4,15 @@ import assert from "node:assert/strict";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";
 import { becomes } from "../../harness/eventually.ts";
-import { Rest, startRestNode } from "../../harness/rest.ts";
+import { startNode } from "../../harness/node.ts";
+import { Rest, REST_CONFIGS } from "../../harness/rest.ts";
 import { startBroker } from "../../../src/package/start_broker.ts";
 
 const schema = { schema: '"string"' };
 const basic = (user: string) => ({ authorization: `Basic ${btoa(user)}` });
 
 Deno.test("schema registry: a schema.registry.listeners port serves the registry API, and returns 404 for other routes", async () => {
-  await using node = await startRestNode({ "schema.registry.listeners": "http://127.0.0.1:0" });
+  await using node = await startNode({ ...REST_CONFIGS, "schema.registry.listeners": "http://127.0.0.1:0" });
   const [address] = node.node.registryAddresses;
   const registry = new Rest(address!);
   assert.deepEqual(await registry.done("GET", "/"), {});
@@ -33,7 +34,8 @@ Deno.test("schema registry: startBroker() returns a schemaRegistry URL at which 
 });
 
 Deno.test("schema registry: access to a subject is allowed or refused with 40301 according to the ACLs of its topic", async () => {
-  await using node = await startRestNode({
+  await using node = await startNode({
+    ...REST_CONFIGS,
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     "super.users": "User:admin;User:ANONYMOUS",
     "cluster.first.users": "admin:a\nwriter:w\nreader:r\nnobody:n",
@@ -83,7 +85,8 @@ Deno.test("schema registry: access to a subject is allowed or refused with 40301
 });
 
 Deno.test("schema registry: referencing a subject needs read permission, and listings omit subjects that the user may not see", async () => {
-  await using node = await startRestNode({
+  await using node = await startNode({
+    ...REST_CONFIGS,
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     "super.users": "User:admin;User:ANONYMOUS",
     "cluster.first.users": "admin:a\napp:p",

@@ -6,7 +6,8 @@ import { crc32c } from "../../../src/common/records/checksums/crc32c.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { commands, runCommand } from "../../harness/command.ts";
 import { becomes } from "../../harness/eventually.ts";
-import { type RestNode, startRestNode } from "../../harness/rest.ts";
+import { startNode, type TestNode } from "../../harness/node.ts";
+import { REST_CONFIGS } from "../../harness/rest.ts";
 import { guardedRegistry } from "../../../src/tools/http/remote/guarded_registry.ts";
 import { clientOf } from "../../harness/client.ts";
 
@@ -17,14 +18,14 @@ const schemas = {
   PROTOBUF: `syntax = "proto3"; message Order { int64 id = 1; string state = 2; }`,
 } as const;
 
-const register = ({ rest }: RestNode, subject: string, schemaType: keyof typeof schemas) =>
+const register = ({ rest }: TestNode, subject: string, schemaType: keyof typeof schemas) =>
   rest.done("POST", `/subjects/${subject}/versions`, { schemaType, schema: schemas[schemaType] });
 
-const produce = (node: RestNode, words: string, input: string) =>
+const produce = (node: TestNode, words: string, input: string) =>
   commands(node).succeed(`produce ${words}`, input);
 
 Deno.test("rest: a record with a schema is returned with decodedValue and valueSchema in addition to its raw bytes", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   const { rest } = node;
   for (const type of ["AVRO", "JSON", "PROTOBUF"] as const) {
     await register(node, "other", type).catch(() => {});
@@ -55,7 +56,7 @@ Deno.test("rest: a record with a schema is returned with decodedValue and valueS
 });
 
 Deno.test("rest: an undecodable record is returned as bytes, with the reason if it starts with a schema id prefix", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   const { rest } = node;
   await register(node, "t-value", "AVRO");
   await rest.done("POST", "/topics/t", { configs: { "retention.ms": -1 } });
@@ -84,7 +85,7 @@ Deno.test("rest: an undecodable record is returned as bytes, with the reason if 
 });
 
 Deno.test("rest: the checksum of a long undecodable record covers its bytes", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   const value = `\0\0\0\0\t${"x".repeat(100_000)}`;
   await node.rest.done("POST", "/topics/t", {});
   await produce(node, "t --format json", JSON.stringify({ value }));
@@ -94,7 +95,8 @@ Deno.test("rest: the checksum of a long undecodable record covers its bytes", as
 });
 
 Deno.test("rest: records are decoded only for users who may describe the schema's subject", async () => {
-  await using node = await startRestNode({
+  await using node = await startNode({
+    ...REST_CONFIGS,
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     "super.users": "User:admin;User:ANONYMOUS",
     "cluster.first.users": "admin:a\nreader:r",
@@ -145,14 +147,14 @@ Deno.test("rest: records are decoded only for users who may describe the schema'
 });
 
 /** What `sluice consume` makes of all records of a topic. */
-async function consumed(node: RestNode, topic: string) {
+async function consumed(node: TestNode, topic: string) {
   const env = { SLUICE_BOOTSTRAP: bootstrapOf(node.address) };
   const words = ["consume", topic, "--exit", "--null", "-", "--format", "%v{hex} %k %v"];
   return (await runCommand(words, { env })).stdout.trimEnd().split("\n");
 }
 
 Deno.test("rest: produce encodes a value with a valueSchema that is given as a schema id, a subject or schema text", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   const { rest } = node;
   const value = { id: 1, state: "a" };
   const written = async (topic: string, valueSchema: object) => {
@@ -183,7 +185,7 @@ Deno.test("rest: produce encodes a value with a valueSchema that is given as a s
 });
 
 Deno.test("rest: producing a previously read record re-encodes it only if its decoded JSON or its schema was changed", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   const { rest } = node;
   await register(node, "t-value", "AVRO");
   await register(node, "j-value", "JSON");
@@ -225,7 +227,7 @@ Deno.test("rest: producing a previously read record re-encodes it only if its de
 });
 
 Deno.test("rest: valueSchema encodes the records of a JSON batch, of newline-delimited JSON and of a transaction", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   const { rest } = node;
   await register(node, "t-value", "AVRO");
   const valueSchema = { subject: "t-value" };
@@ -254,7 +256,7 @@ Deno.test("rest: valueSchema encodes the records of a JSON batch, of newline-del
 });
 
 Deno.test("rest: a value that violates its schema is refused with its path, and nothing is stored", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   const { rest } = node;
   await register(node, "t-value", "AVRO");
   const valueSchema = { subject: "t-value" };
@@ -292,7 +294,7 @@ Deno.test("rest: a value that violates its schema is refused with its path, and 
 });
 
 Deno.test("rest: a read returns fewer records per page if small records decode to very large values", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   const { rest } = node;
   const schema = JSON.stringify({ type: "array", items: "null" });
   const { id } = await rest.done("POST", "/subjects/t-value/versions", { schema });
@@ -313,7 +315,7 @@ Deno.test("rest: a read returns fewer records per page if small records decode t
 });
 
 Deno.test("the dashboard's permission check for a schema id uses the schema context from the subject parameter, and returns the schema", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   using cluster = clientOf([node.address]);
   const { id } = await register(node, ":.team:orders-value", "AVRO");
   const guarded = guardedRegistry({
@@ -325,7 +327,7 @@ Deno.test("the dashboard's permission check for a schema id uses the schema cont
 });
 
 Deno.test("rest: produce with a subject alias uses the aliased subject's schema and compatibility rules", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   const { rest } = node;
   await register(node, "orders-value", "AVRO");
   await rest.done("PUT", "/config/short", { alias: "orders-value" });

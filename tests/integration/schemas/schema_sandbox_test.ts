@@ -10,14 +10,16 @@ import { bootstrapOf } from "../../harness/broker.ts";
 import { commands, runCommand } from "../../harness/command.ts";
 import { Scrape } from "../../harness/metrics.ts";
 import { createTopic, tryProduce } from "../../harness/requests.ts";
-import { startRestNode } from "../../harness/rest.ts";
+import { startNode } from "../../harness/node.ts";
+import { REST_CONFIGS } from "../../harness/rest.ts";
 import { WireClient } from "../../harness/wire.ts";
 
 const CHECKING = { "confluent.value.schema.validation": "true", "schema.data.validation": "true" };
 const LIMIT = /schema\.job\.max\.(ms|memory\.bytes)|is larger than/;
 
 Deno.test("sandbox: a record whose decoding exceeds the time or memory limit fails broker validation, and REST reports the limit", async () => {
-  await using node = await startRestNode({
+  await using node = await startNode({
+    ...REST_CONFIGS,
     "schema.job.max.ms": 1_500,
     "schema.job.max.memory.bytes": 100_000_000,
   });
@@ -42,7 +44,7 @@ Deno.test("sandbox: a record whose decoding exceeds the time or memory limit fai
 });
 
 Deno.test("sandbox: a record that exceeds schema.job.max.ms fails alone, and other records are processed, in REST and the CLI", async () => {
-  await using node = await startRestNode({ "schema.job.max.ms": 1_000 });
+  await using node = await startNode({ ...REST_CONFIGS, "schema.job.max.ms": 1_000 });
   const env = { SLUICE_BOOTSTRAP: bootstrapOf(node.address), SLUICE_SCHEMA_JOB_MAX_MS: "1s" };
   // Only the string takes long.
   const { definitions } = JSON.parse(costlyRecords["a JSON Schema that doubles allOf 60 times"].schema);
@@ -89,7 +91,7 @@ Deno.test("sandbox: a record that exceeds schema.job.max.ms fails alone, and oth
 });
 
 Deno.test("cli: consume decodes keys as --key-as specifies, and does not mistake a numeric key for another topic's schema id", async () => {
-  await using node = await startRestNode();
+  await using node = await startNode(REST_CONFIGS);
   const folder = Deno.makeTempDirSync();
   try {
     const run = commands(node, { usesVariable: true }).run;

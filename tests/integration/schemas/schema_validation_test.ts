@@ -9,20 +9,21 @@ import { parserOf } from "../../../src/common/schemas/parse.ts";
 import { batch, type TestRecord } from "../../harness/batches.ts";
 import { openTransaction } from "../../harness/open_transaction.ts";
 import { createTopic, produceTo, setConfigs, tryProduce } from "../../harness/requests.ts";
-import { type RestNode, startRestNode } from "../../harness/rest.ts";
+import { startNode, type TestNode } from "../../harness/node.ts";
+import { REST_CONFIGS } from "../../harness/rest.ts";
 import { WireClient } from "../../harness/wire.ts";
 
 const ORDER = `{"type":"record","name":"Order","namespace":"shop","fields":[{"name":"id","type":"int"}]}`;
 const PERSON = `syntax = "proto3"; package people; message Person { message Name { string first = 1; } }`;
 
 interface Place {
-  readonly node: RestNode;
+  readonly node: TestNode;
   readonly wire: WireClient;
 }
 
 function validationTest(name: string, run: (place: Place) => Promise<void>): void {
   Deno.test(`schema validation: ${name}`, async () => {
-    await using node = await startRestNode();
+    await using node = await startNode(REST_CONFIGS);
     using wire = await WireClient.connect(node.address);
     await run({ node, wire });
   });

@@ -14,8 +14,7 @@ import { clientOf } from "../../harness/client.ts";
 import { runCommand } from "../../harness/command.ts";
 import { becomes } from "../../harness/eventually.ts";
 import { Scrape } from "../../harness/metrics.ts";
-import { startNode } from "../../harness/node.ts";
-import { startNodes } from "../../harness/node_cluster.ts";
+import { startNode, startNodes } from "../../harness/node.ts";
 import { testPlatform } from "../../harness/platform.ts";
 import { runSluice } from "../../harness/sluice_command.ts";
 

@@ -11,6 +11,7 @@ import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
 import { deleteTopics } from "../../../src/common/protocol/messages/20_delete_topics.ts";
 import { connect } from "../../../src/package/client/client.ts";
 import type { Change } from "../../../src/tools/admin/change.ts";
+import { startNode } from "../../harness/node.ts";
 import { bootstrapOf, startBroker, startCluster, temporaryDirectory } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
 import { commands } from "../../harness/command.ts";
@@ -18,7 +19,7 @@ import { becomes, until } from "../../harness/eventually.ts";
 import { offsetOf } from "../../harness/requests.ts";
 import { requires } from "../../harness/requires.ts";
 import { SHARE_CONFIGS } from "../../harness/share_member.ts";
-import { createTiered, fill, startTieredNode, storedFiles } from "../../harness/tiered.ts";
+import { createTiered, fill, storedFiles, tieredNode } from "../../harness/tiered.ts";
 import { mountTinyDisk, TINY_DISKS, unmount } from "../../harness/tiny_disk.ts";
 import { WireClient } from "../../harness/wire.ts";
 
@@ -112,9 +113,8 @@ Deno.test("a cluster brings back a topic although a replica had missed its last 
 });
 
 Deno.test("a tiered topic comes back with the records that were only in the bucket, which a purge then removes", async () => {
-  const tiered = await startTieredNode(KEPT);
-  await using node = tiered.node;
-  const { folder } = tiered;
+  const folder = temporaryDirectory();
+  await using node = await startNode({ ...tieredNode(folder), ...KEPT });
   const { succeed, run, output } = commands(node);
   using client = await WireClient.connect(node.address);
   await createTiered(client, "t");
@@ -137,19 +137,19 @@ Deno.test("a tiered topic comes back with the records that were only in the buck
 });
 
 Deno.test("retention goes on in the bucket while a tiered topic is kept", async () => {
-  const tiered = await startTieredNode(KEPT);
-  await using node = tiered.node;
+  const folder = temporaryDirectory();
+  await using node = await startNode({ ...tieredNode(folder), ...KEPT });
   const { succeed, output } = commands(node);
   using client = await WireClient.connect(node.address);
   await createTiered(client, "t");
   await fill(client, { topic: "t" }, 4);
-  await until(() => storedFiles(tiered.folder, ".log").length >= 3, "uploaded segments");
+  await until(() => storedFiles(folder, ".log").length >= 3, "uploaded segments");
   await succeed("config set --all-brokers log.retention.ms=-1");
   await succeed("topic alter t -d retention.ms");
   await succeed("topic delete t");
-  assert.notEqual(storedFiles(tiered.folder, ".log").length, 0);
+  assert.notEqual(storedFiles(folder, ".log").length, 0);
   await succeed("config set --all-brokers log.retention.ms=1");
-  await becomes(() => storedFiles(tiered.folder, ".log").length, 0);
+  await becomes(() => storedFiles(folder, ".log").length, 0);
   await succeed("topic undelete t");
   await succeed("topic alter t -c retention.ms=1d");
   await succeed("produce t --value new");

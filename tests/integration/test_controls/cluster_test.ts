@@ -14,8 +14,7 @@ import { tryProduce } from "../../harness/requests.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
 import { clientOf } from "../../harness/client.ts";
 import { commands, runCommand } from "../../harness/command.ts";
-import { startNode, type TestNode } from "../../harness/node.ts";
-import { startNodes } from "../../harness/node_cluster.ts";
+import { startNode, startNodes, type TestNode } from "../../harness/node.ts";
 import { WireClient } from "../../harness/wire.ts";
 import { errorName } from "./test_broker.ts";
 

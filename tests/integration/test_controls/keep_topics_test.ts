@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { batch } from "../../harness/batches.ts";
 import { commands } from "../../harness/command.ts";
 import { GroupMember } from "../../harness/group_member.ts";
-import { startNodes } from "../../harness/node_cluster.ts";
+import { startNodes } from "../../harness/node.ts";
 import { openTransaction } from "../../harness/open_transaction.ts";
 import { produceTo, topicWith, tryFetch } from "../../harness/requests.ts";
 import { ACCEPT, newQueue, send, ShareMember } from "../../harness/share_member.ts";

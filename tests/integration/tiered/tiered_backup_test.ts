@@ -8,7 +8,9 @@ import { imageOfSnapshot } from "../../../src/engine/quorum/snapshots/snapshot_i
 import { eventually, until } from "../../harness/eventually.ts";
 import { GroupMember } from "../../harness/group_member.ts";
 import { createTopic, setConfigs } from "../../harness/requests.ts";
-import { startTieredNode, storedFiles } from "../../harness/tiered.ts";
+import { startNode } from "../../harness/node.ts";
+import { temporaryDirectory } from "../../harness/broker.ts";
+import { storedFiles, tieredNode } from "../../harness/tiered.ts";
 import { WireClient } from "../../harness/wire.ts";
 
 const SOON = { "remote.storage.backup.interval.ms": 20, "offsets.topic.num.partitions": 3 };
@@ -22,8 +24,8 @@ function storedImage(folder: string): MetadataImage {
 }
 
 Deno.test("backup: the metadata backup in object storage is kept current, omits passwords, and keeps only a few old versions", async () => {
-  const { node, folder } = await startTieredNode(SOON);
-  await using _ = node;
+  const folder = temporaryDirectory();
+  await using node = await startNode({ ...tieredNode(folder), ...SOON });
   using client = await WireClient.connect(node.address);
   for (const topic of ["a", "b", "c", "d"]) {
     await createTopic(client, topic, { configs: { "retention.ms": "12345" } });
@@ -38,8 +40,8 @@ Deno.test("backup: the metadata backup in object storage is kept current, omits 
 });
 
 Deno.test("backup: group offsets are uploaded when they change, and a failed upload is logged without failing offset commits", async () => {
-  const { node, folder } = await startTieredNode(SOON);
-  await using _ = node;
+  const folder = temporaryDirectory();
+  await using node = await startNode({ ...tieredNode(folder), ...SOON });
   using client = await WireClient.connect(node.address);
   await createTopic(client, "orders");
   const positions = () =>

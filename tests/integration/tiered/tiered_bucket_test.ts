@@ -11,14 +11,15 @@ import {
 } from "../../harness/bucket_mock.ts";
 import { until } from "../../harness/eventually.ts";
 import { bucketConfigs } from "../../harness/s3_server.ts";
+import { startNode } from "../../harness/node.ts";
 import {
   createTiered,
   deleteBelow,
   fill,
   filled,
   readTiered,
-  startTieredNode,
   storedFiles,
+  tieredNode,
 } from "../../harness/tiered.ts";
 import { temporaryDirectory } from "../../harness/broker.ts";
 import { WireClient } from "../../harness/wire.ts";
@@ -54,7 +55,7 @@ for (const [name, difference] of Object.entries(differences)) {
   Deno.test(`tiered: all records are stored and read when the bucket ${name}`, async () => {
     await using bucket = mockBucket({ difference });
     const directory = temporaryDirectory();
-    await using node = (await startTieredNode({ ...bucketConfigs(bucket), "log.dirs": directory })).node;
+    await using node = await startNode({ ...tieredNode(), ...bucketConfigs(bucket), "log.dirs": directory });
     using client = await WireClient.connect(node.address);
     await createTiered(client, "orders");
     await fill(client, { topic: "orders" }, 3);
@@ -73,7 +74,7 @@ Deno.test("tiered: uploads and reads continue when the bucket denies all deletio
     },
   });
   const directory = temporaryDirectory();
-  await using node = (await startTieredNode({ ...bucketConfigs(bucket), "log.dirs": directory })).node;
+  await using node = await startNode({ ...tieredNode(), ...bucketConfigs(bucket), "log.dirs": directory });
   using client = await WireClient.connect(node.address);
   await createTiered(client, "orders");
   await fill(client, { topic: "orders" }, 3);

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { batch, recordsIn } from "../../harness/batches.ts";
+import { startNode } from "../../harness/node.ts";
 import { temporaryDirectory } from "../../harness/broker.ts";
 import {
   type BucketRequest,
@@ -14,7 +15,7 @@ import {
 import { eventually, until } from "../../harness/eventually.ts";
 import { produceTo, setConfigs, tryFetch } from "../../harness/requests.ts";
 import { bucketConfigs } from "../../harness/s3_server.ts";
-import { createTiered, startTieredNode, storedFiles } from "../../harness/tiered.ts";
+import { createTiered, storedFiles, tieredNode } from "../../harness/tiered.ts";
 import { WireClient } from "../../harness/wire.ts";
 
 const [CRC32C, MD5] = ["x-amz-checksum-crc32c", "content-md5"];
@@ -41,12 +42,13 @@ async function world(records: number, difference: Difference, configs = {}) {
   }));
   const directory = temporaryDirectory();
   const start = async () =>
-    (await startTieredNode({
+    await startNode({
+      ...tieredNode(),
       ...bucketConfigs(bucket),
       "remote.fetch.max.wait.ms": 30_000,
       ...configs,
       "log.dirs": directory,
-    })).node;
+    });
   let node = await start();
   stack.defer(() => node[Symbol.asyncDispose]());
   const client = stack.use(await WireClient.connect(node.address));

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { createTopics } from "../../../src/common/protocol/messages/19_create_topics.ts";
 import { temporaryDirectory } from "../../harness/broker.ts";
 import { becomes, until } from "../../harness/eventually.ts";
-import { startNodes } from "../../harness/node_cluster.ts";
+import { startNodes } from "../../harness/node.ts";
 import { check, offsetOf, untilLed } from "../../harness/requests.ts";
 import { fill, filled, readTiered, storedFiles, tieredNode } from "../../harness/tiered.ts";
 import { WireClient } from "../../harness/wire.ts";

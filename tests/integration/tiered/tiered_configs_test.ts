@@ -9,16 +9,8 @@ import { listOffsets } from "../../../src/common/protocol/messages/02_list_offse
 import { temporaryDirectory } from "../../harness/broker.ts";
 import { becomes, until } from "../../harness/eventually.ts";
 import { offsetOf } from "../../harness/requests.ts";
-import { startNodeOf } from "../../harness/node.ts";
-import {
-  createTiered,
-  fill,
-  filled,
-  readTiered,
-  startTieredNode,
-  storedFiles,
-  tieredNode,
-} from "../../harness/tiered.ts";
+import { startNode } from "../../harness/node.ts";
+import { createTiered, fill, filled, readTiered, storedFiles, tieredNode } from "../../harness/tiered.ts";
 import { WireClient } from "../../harness/wire.ts";
 
 /** A service that speaks HTTP and nothing else; `answer` makes its answers. */
@@ -45,8 +37,7 @@ function fakeService(answer: () => Response | Promise<Response>) {
 }
 
 Deno.test("remote.copy.lag.*: a closed segment is uploaded only after it reaches the configured age or enough bytes follow it", async () => {
-  const { node } = await startTieredNode({ "remote.log.manager.task.interval.ms": 20 });
-  await using _ = node;
+  await using node = await startNode({ ...tieredNode(), "remote.log.manager.task.interval.ms": 20 });
   using client = await WireClient.connect(node.address);
   const place = { topic: "orders" };
   const lag = { "remote.copy.lag.ms": "3600000", "remote.copy.lag.bytes": "2000" };
@@ -58,12 +49,12 @@ Deno.test("remote.copy.lag.*: a closed segment is uploaded only after it reaches
 
 Deno.test("when remote storage never responds, a ListOffsets request that needs it times out, while local records stay readable", async () => {
   using service = fakeService(() => new Promise<Response>(() => {}));
-  const { node } = await startTieredNode({
+  await using node = await startNode({
+    ...tieredNode(),
     ...service.configs,
     "remote.list.offsets.request.timeout.ms": 100,
     "remote.log.manager.copier.thread.pool.size": 1,
   });
-  await using _ = node;
   using client = await WireClient.connect(node.address);
   for (const topic of ["one", "two"]) await createTiered(client, topic);
   await fill(client, { topic: "one" }, 5);
@@ -81,12 +72,12 @@ Deno.test("when remote storage never responds, a ListOffsets request that needs 
 
 Deno.test("remote.log.manager.task.retry.backoff.*: a request that object storage denies with 403 is retried at the configured backoff", async () => {
   using service = fakeService(() => new Response("", { status: 403 }));
-  const { node } = await startTieredNode({
+  await using node = await startNode({
+    ...tieredNode(),
     ...service.configs,
     "remote.log.manager.task.retry.backoff.ms": 1,
     "remote.log.manager.task.retry.backoff.max.ms": 2,
   });
-  await using _ = node;
   using client = await WireClient.connect(node.address);
   await createTiered(client, "orders");
   // With Kafka's default the twentieth attempt would come after minutes. Each asks for the mark of the cluster first.
@@ -237,14 +228,14 @@ Deno.test("rsm.config.encryption.*: uploaded segments are encrypted and readable
   const { config } = await loadConfig({ file });
   const place = { topic: "orders" };
   {
-    await using node = await startNodeOf(config);
+    await using node = await startNode(config);
     using client = await WireClient.connect(node.address);
     await createTiered(client, place.topic);
     await fill(client, place, 5);
     await becomes(() => offsetOf(client, place, -4), 40);
     assert.deepEqual(await readTiered(client, place, 0), filled(0, 50));
   }
-  await using again = await startNodeOf(config);
+  await using again = await startNode(config);
   using client = await WireClient.connect(again.address);
   await becomes(() => offsetOf(client, place, -2), 0);
   assert.deepEqual(await readTiered(client, place, 0), filled(0, 50));

@@ -2,25 +2,20 @@
 
 import assert from "node:assert/strict";
 import { batch } from "../../harness/batches.ts";
-import { bootstrapOf } from "../../harness/broker.ts";
+import { startNode } from "../../harness/node.ts";
+import { bootstrapOf, temporaryDirectory } from "../../harness/broker.ts";
 import { commands } from "../../harness/command.ts";
 import { eventually, until } from "../../harness/eventually.ts";
 import { offsetOf, produceTo } from "../../harness/requests.ts";
-import {
-  createTiered,
-  fill,
-  filled,
-  readTiered,
-  startTieredNode,
-  storedFiles,
-} from "../../harness/tiered.ts";
+import { createTiered, fill, filled, readTiered, storedFiles, tieredNode } from "../../harness/tiered.ts";
 import { WireClient } from "../../harness/wire.ts";
 
 const [EARLIEST, EARLIEST_LOCAL] = [-2, -4];
 const place = { topic: "orders" };
 
 Deno.test("tiered: a remote segment whose indexes are missing is still read from its first offset, and the indexes are rebuilt", async () => {
-  const { node, folder } = await startTieredNode();
+  const folder = temporaryDirectory();
+  const node = await startNode(tieredNode(folder));
   {
     await using _ = node;
     using client = await WireClient.connect(node.address);
@@ -38,8 +33,8 @@ Deno.test("tiered: a remote segment whose indexes are missing is still read from
 });
 
 Deno.test("tiered: consumers wait at records lost from object storage until an operator accepts the loss", async () => {
-  const { node, folder } = await startTieredNode({ "http.listen": "127.0.0.1:0" });
-  await using _ = node;
+  const folder = temporaryDirectory();
+  await using node = await startNode({ ...tieredNode(folder), "http.listen": "127.0.0.1:0" });
   using client = await WireClient.connect(node.address);
   await createTiered(client, place.topic);
   await fill(client, place, 4);
@@ -66,8 +61,7 @@ Deno.test("tiered: consumers wait at records lost from object storage until an o
 });
 
 Deno.test("tiered: uploaded records with future timestamps are deleted locally", async () => {
-  const { node } = await startTieredNode();
-  await using _ = node;
+  await using node = await startNode(tieredNode());
   using client = await WireClient.connect(node.address);
   await createTiered(client, place.topic, {
     "local.retention.bytes": "-2",

@@ -1,17 +1,19 @@
 // What `sluice cluster handover` refuses. That Kafka takes what it has prepared is tested in tests/interop/tiered.
 
 import assert from "node:assert/strict";
+import { startNode } from "../../harness/node.ts";
 import { temporaryDirectory } from "../../harness/broker.ts";
 import { runCommand } from "../../harness/command.ts";
 import { becomes } from "../../harness/eventually.ts";
 import { createTopic, offsetOf } from "../../harness/requests.ts";
-import { createTiered, fill, startTieredNode, storedFiles } from "../../harness/tiered.ts";
+import { createTiered, fill, storedFiles, tieredNode } from "../../harness/tiered.ts";
 import { WireClient } from "../../harness/wire.ts";
 
 /** A running node whose topic has offsets 0 to 29 in a folder only. */
 async function startFilled({ hasCatalogue = true } = {}) {
   const directory = temporaryDirectory();
-  const { node, folder } = await startTieredNode({ "log.dirs": directory });
+  const folder = temporaryDirectory();
+  const node = await startNode({ ...tieredNode(folder), "log.dirs": directory });
   using client = await WireClient.connect(node.address);
   if (hasCatalogue) await createTopic(client, "__remote_log_metadata", { partitions: 2 });
   await createTiered(client, "orders");

@@ -8,14 +8,7 @@ import { offsetOf, setConfigs, tryFetch } from "../../harness/requests.ts";
 import { S3_SERVER } from "../../harness/requirements.ts";
 import { requires } from "../../harness/requires.ts";
 import { bucketConfigs, startS3Server } from "../../harness/s3_server.ts";
-import {
-  createTiered,
-  fill,
-  filled,
-  readTiered,
-  startTieredNode,
-  storedFiles,
-} from "../../harness/tiered.ts";
+import { createTiered, fill, filled, readTiered, storedFiles, tieredNode } from "../../harness/tiered.ts";
 import { WireClient } from "../../harness/wire.ts";
 
 const place = { topic: "orders" };
@@ -34,7 +27,7 @@ const READ_QUOTA = {
 
 Deno.test("remote.fetch.max.wait.ms: limits how long a fetch waits for remote storage, whatever its own maxWaitMs", async () => {
   const data = { "log.dirs": temporaryDirectory() };
-  const { node: first } = await startTieredNode(data);
+  const first = await startNode({ ...tieredNode(), ...data });
   {
     using client = await WireClient.connect(first.address);
     await createTiered(client, place.topic);
@@ -68,8 +61,8 @@ Deno.test("remote.fetch.max.wait.ms: limits how long a fetch waits for remote st
 });
 
 Deno.test("remote.log.manager.copy.*: the next segment is uploaded only when the rate is below the quota", async () => {
-  const { node, folder } = await startTieredNode(COPY_QUOTA);
-  await using _ = node;
+  const folder = temporaryDirectory();
+  await using node = await startNode({ ...tieredNode(folder), ...COPY_QUOTA });
   using client = await WireClient.connect(node.address);
   await createTiered(client, place.topic);
   await fill(client, place, 5);
@@ -81,8 +74,7 @@ Deno.test("remote.log.manager.copy.*: the next segment is uploaded only when the
 });
 
 Deno.test("remote.log.manager.fetch.*: the next segment is read only when the rate is below the quota", async () => {
-  const { node } = await startTieredNode({ ...READ_QUOTA, "remote.fetch.max.wait.ms": 100 });
-  await using _ = node;
+  await using node = await startNode({ ...tieredNode(), ...READ_QUOTA, "remote.fetch.max.wait.ms": 100 });
   using client = await WireClient.connect(node.address);
   await createTiered(client, place.topic);
   await fill(client, place, 5);
@@ -101,8 +93,7 @@ requires(S3_SERVER).test({
   async fn() {
     await using server = await startS3Server();
     const directory = temporaryDirectory();
-    const { node } = await startTieredNode({ ...bucketConfigs(server), "log.dirs": directory });
-    await using _ = node;
+    await using node = await startNode({ ...tieredNode(), ...bucketConfigs(server), "log.dirs": directory });
     using client = await WireClient.connect(node.address);
     // With an index entry for the second batch of each segment.
     await createTiered(client, place.topic, {

@@ -6,23 +6,15 @@ import { becomes, until } from "../../harness/eventually.ts";
 import { startNode } from "../../harness/node.ts";
 import { batch } from "../../harness/batches.ts";
 import { offsetOf, produceTo, readAll, setConfigs } from "../../harness/requests.ts";
-import {
-  createTiered,
-  fill,
-  filled,
-  readTiered,
-  startTieredNode,
-  storedFiles,
-  tieredNode,
-} from "../../harness/tiered.ts";
+import { createTiered, fill, filled, readTiered, storedFiles, tieredNode } from "../../harness/tiered.ts";
 import { WireClient } from "../../harness/wire.ts";
 
 const [EARLIEST, EARLIEST_LOCAL] = [-2, -4];
 const place = { topic: "orders" };
 
 Deno.test("remote.log.delete.on.disable: deletes the tiered data, and the topic starts at its local log start", async () => {
-  const { node, folder } = await startTieredNode();
-  await using _ = node;
+  const folder = temporaryDirectory();
+  await using node = await startNode(tieredNode(folder));
   using client = await WireClient.connect(node.address);
   await createTiered(client, place.topic);
   await fill(client, place, 5);
@@ -42,8 +34,7 @@ Deno.test("remote.log.delete.on.disable: deletes the tiered data, and the topic 
 
 Deno.test("remote.storage.enable: a formerly compacted topic that becomes tiered returns all records that compaction kept", async () => {
   const cleaner = { "log.cleaner.backoff.ms": 20, "log.cleaner.min.cleanable.ratio": 0 };
-  const { node } = await startTieredNode(cleaner);
-  await using _ = node;
+  await using node = await startNode({ ...tieredNode(), ...cleaner });
   using client = await WireClient.connect(node.address);
   const compacted = {
     "cleanup.policy": "compact",
@@ -67,8 +58,8 @@ Deno.test("remote.storage.enable: a formerly compacted topic that becomes tiered
 });
 
 Deno.test("remote.log.copy.disable: uploads stop, and tiered records stay readable until the topic's retention deletes them", async () => {
-  const { node, folder } = await startTieredNode();
-  await using _ = node;
+  const folder = temporaryDirectory();
+  await using node = await startNode(tieredNode(folder));
   using client = await WireClient.connect(node.address);
   await createTiered(client, place.topic);
   await fill(client, place, 5);

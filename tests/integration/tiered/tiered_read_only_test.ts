@@ -16,7 +16,6 @@ import {
   fill,
   filled,
   readTiered,
-  startTieredNode,
   storedFiles,
   tieredNode,
 } from "../../harness/tiered.ts";
@@ -27,7 +26,8 @@ const place = { topic: "orders" };
 
 /** A cluster with 20 records in its store, and the configs of a node that reads them there. */
 async function startOwner() {
-  const { node, folder } = await startTieredNode({ "remote.storage.backup.interval.ms": 20 });
+  const folder = temporaryDirectory();
+  const node = await startNode({ ...tieredNode(folder), "remote.storage.backup.interval.ms": 20 });
   using writer = await WireClient.connect(node.address);
   await createTiered(writer, "orders");
   await fill(writer, place, 3);

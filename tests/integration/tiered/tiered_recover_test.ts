@@ -8,8 +8,7 @@ import { bootstrapOf, temporaryDirectory } from "../../harness/broker.ts";
 import { commands, runCommand } from "../../harness/command.ts";
 import { eventually, until } from "../../harness/eventually.ts";
 import { GroupMember } from "../../harness/group_member.ts";
-import { startNode } from "../../harness/node.ts";
-import { startNodes } from "../../harness/node_cluster.ts";
+import { startNode, startNodes } from "../../harness/node.ts";
 import { openTransaction } from "../../harness/open_transaction.ts";
 import {
   check,

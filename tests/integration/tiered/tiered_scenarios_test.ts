@@ -12,13 +12,22 @@ import { alterReplicaLogDirs } from "../../../src/common/protocol/messages/34_al
 import { temporaryDirectory } from "../../harness/broker.ts";
 import { becomes, eventually, until } from "../../harness/eventually.ts";
 import { offsetOf, setConfigs, tryFetch } from "../../harness/requests.ts";
-import { createTiered, fill, filled, readTiered, startTieredNode, TIME_0 } from "../../harness/tiered.ts";
-import { TieredCluster } from "../../harness/tiered_cluster.ts";
+import { startNode, startNodes } from "../../harness/node.ts";
+import {
+  createTiered,
+  DELETES_AT_ONCE,
+  fill,
+  filled,
+  readTiered,
+  tieredNode,
+  TIME_0,
+} from "../../harness/tiered.ts";
+import { TieredTopics } from "../../harness/tiered_topics.ts";
 import { WireClient } from "../../harness/wire.ts";
 
 const [LATEST, EARLIEST, EARLIEST_LOCAL, LATEST_TIERED, EARLIEST_PENDING] = [-1, -2, -4, -5, -6];
 
-type Scenario = (cluster: TieredCluster) => Promise<void>;
+type Scenario = (cluster: TieredTopics) => Promise<void>;
 
 const scenarios: Readonly<Record<string, Scenario>> = {
   "closed segments are copied, whatever their size, and the last one stays": async (cluster) => {
@@ -158,7 +167,9 @@ function reassigned([before, after]: (typeof reassignments)[string]): Scenario {
 }
 
 Deno.test("tiered: a three-node cluster passes the scenarios ported from Apache Kafka's tiered storage integration tests", async (test) => {
-  await using cluster = await TieredCluster.start(3);
+  const folder = temporaryDirectory();
+  await using nodes = await startNodes(3, { ...tieredNode(folder), ...DELETES_AT_ONCE });
+  using cluster = new TieredTopics(nodes, folder);
   for (const [name, run] of Object.entries(scenarios)) await test.step(name, () => run(cluster));
   for (const [name, replicas] of Object.entries(reassignments)) {
     await test.step(`${name}, and all is read`, () => reassigned(replicas)(cluster));
@@ -176,7 +187,7 @@ const CHECKPOINTS = [
 
 Deno.test("tiered: a broker that has lost its checkpoints reads tiered records, and continues uploading", async () => {
   const directory = temporaryDirectory();
-  const { node } = await startTieredNode({ "log.dirs": directory });
+  const node = await startNode({ ...tieredNode(), "log.dirs": directory });
   const place = { topic: "orders" };
   {
     using client = await WireClient.connect(node.address);
@@ -195,8 +206,7 @@ Deno.test("tiered: a broker that has lost its checkpoints reads tiered records, 
 
 Deno.test("tiered: a partition that moves to another disk keeps its tiered records", async () => {
   const [from, to] = [temporaryDirectory(), temporaryDirectory()];
-  const { node } = await startTieredNode({ "log.dirs": `${from},${to}` });
-  await using _ = node;
+  await using node = await startNode({ ...tieredNode(), "log.dirs": `${from},${to}` });
   using client = await WireClient.connect(node.address);
   const place = { topic: "orders" };
   await createTiered(client, place.topic);

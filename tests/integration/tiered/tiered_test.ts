@@ -8,7 +8,8 @@ import { createTopics } from "../../../src/common/protocol/messages/19_create_to
 import { deleteTopics } from "../../../src/common/protocol/messages/20_delete_topics.ts";
 import { writeTxnMarkers } from "../../../src/common/protocol/messages/27_write_txn_markers.ts";
 import { TIER_TIMES } from "../../../src/engine/tier/tier_times.ts";
-import { bootstrapOf } from "../../harness/broker.ts";
+import { type NodeConfigs, startNode } from "../../harness/node.ts";
+import { bootstrapOf, temporaryDirectory } from "../../harness/broker.ts";
 import { becomes, eventually, until } from "../../harness/eventually.ts";
 import { openTransaction } from "../../harness/open_transaction.ts";
 import { parseMetrics } from "../../harness/metrics.ts";
@@ -24,8 +25,8 @@ import {
   fill,
   filled,
   readTiered,
-  startTieredNode,
   storedFiles,
+  tieredNode,
   TIME_0,
 } from "../../harness/tiered.ts";
 import { WireClient } from "../../harness/wire.ts";
@@ -36,9 +37,10 @@ const [EARLIEST, EARLIEST_LOCAL, LATEST_TIERED, EARLIEST_PENDING] = [-2, -4, -5,
 async function tieredTopic(
   segments: number,
   configs: Readonly<Record<string, string>> = {},
-  settings: Parameters<typeof startTieredNode>[0] = {},
+  settings: NodeConfigs = {},
 ) {
-  const { node, folder } = await startTieredNode(settings);
+  const folder = temporaryDirectory();
+  const node = await startNode({ ...tieredNode(folder), ...settings });
   const client = await WireClient.connect(node.address);
   const place = { topic: "orders" };
   await createTiered(client, place.topic, configs);
@@ -100,8 +102,7 @@ Deno.test("tiered: ListOffsets returns the earliest local, latest tiered and ear
 });
 
 Deno.test("tiered: before the first upload, ListOffsets returns -1 as the latest tiered offset and 0 as the earliest pending one", async () => {
-  const { node } = await startTieredNode();
-  await using _ = node;
+  await using node = await startNode(tieredNode());
   using client = await WireClient.connect(node.address);
   await createTiered(client, "orders");
   assert.deepEqual(await listOne(client, "orders", EARLIEST_PENDING), [-1, -1], "there is nothing to copy");
@@ -162,8 +163,7 @@ Deno.test("tiered: DeleteRecords beyond the tiered range deletes all tiered reco
 });
 
 Deno.test("tiered: records deleted before their segment was uploaded do not reappear", async () => {
-  const { node } = await startTieredNode();
-  await using _ = node;
+  await using node = await startNode(tieredNode());
   using client = await WireClient.connect(node.address);
   const place = { topic: "orders" };
   await createTopic(client, place.topic, { configs: { "internal.segment.bytes": "1000" } });
@@ -236,8 +236,7 @@ Deno.test("tiered: a fetch from a truncated segment object returns KAFKA_STORAGE
 });
 
 Deno.test("tiered: invalid tiering configs, such as tiering a compacted topic, are refused with Kafka's error messages", async () => {
-  const { node } = await startTieredNode();
-  await using _ = node;
+  await using node = await startNode(tieredNode());
   using client = await WireClient.connect(node.address);
   const refusalOf = async (configs: Readonly<Record<string, string>>) => {
     const { topics } = await client.send(createTopics, 7, {
@@ -289,8 +288,7 @@ Deno.test("tiered: invalid tiering configs, such as tiering a compacted topic, a
 });
 
 Deno.test("tiered: a read_committed fetch lists an aborted transaction, whether its abort marker is local or in remote storage", async () => {
-  const { node } = await startTieredNode({ "transaction.partition.verification.enable": false });
-  await using _ = node;
+  await using node = await startNode({ ...tieredNode(), "transaction.partition.verification.enable": false });
   using client = await WireClient.connect(node.address);
   const place = { topic: "orders" };
   await createTiered(client, place.topic);

@@ -6,17 +6,23 @@ import { until } from "../../harness/eventually.ts";
 import { S3_SERVER } from "../../harness/requirements.ts";
 import { requires } from "../../harness/requires.ts";
 import { bucketConfigs, startS3Server } from "../../harness/s3_server.ts";
-import { createTiered, fill, startTieredNode, storedFiles } from "../../harness/tiered.ts";
+import { startNode } from "../../harness/node.ts";
+import { temporaryDirectory } from "../../harness/broker.ts";
+import { createTiered, fill, storedFiles, tieredNode } from "../../harness/tiered.ts";
 import { WireClient } from "../../harness/wire.ts";
 
 /** A folder with four segments of ten records and a copy of the metadata. */
 async function storedSegments(folder?: string, settings = {}): Promise<string> {
-  const tiered = await startTieredNode({ "remote.storage.backup.interval.ms": 20, ...settings });
-  await using node = tiered.node;
+  const ownFolder = temporaryDirectory();
+  await using node = await startNode({
+    ...tieredNode(ownFolder),
+    "remote.storage.backup.interval.ms": 20,
+    ...settings,
+  });
   using client = await WireClient.connect(node.address);
   await createTiered(client, "orders");
   await fill(client, { topic: "orders" }, 5);
-  const files = folder ?? tiered.folder;
+  const files = folder ?? ownFolder;
   await until(() => storedFiles(files, ".rsm-manifest").length === 4, "the closed segments");
   await until(() => storedFiles(files, ".checkpoint").length > 0, "the metadata");
   return files;

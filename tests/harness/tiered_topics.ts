@@ -8,11 +8,10 @@ import { listOffsets } from "../../src/common/protocol/messages/02_list_offsets.
 import { deleteRecords } from "../../src/common/protocol/messages/21_delete_records.ts";
 import { electLeaders } from "../../src/common/protocol/messages/43_elect_leaders.ts";
 import { alterPartitionReassignments } from "../../src/common/protocol/messages/45_alter_partition_reassignments.ts";
-import { temporaryDirectory } from "./broker.ts";
 import { eventually, until } from "./eventually.ts";
-import { type NodeCluster, startNodes } from "./node_cluster.ts";
+import type { NodeCluster } from "./node.ts";
 import { check, freshTopic, offsetOf } from "./requests.ts";
-import { DELETES_AT_ONCE, fill, readTiered, storedFiles, tieredNode } from "./tiered.ts";
+import { fill, readTiered, storedFiles } from "./tiered.ts";
 import { WireClient } from "./wire.ts";
 
 /** Where a partition's records are. */
@@ -24,21 +23,16 @@ export interface Whereabouts {
   readonly start: number;
 }
 
-export class TieredCluster implements AsyncDisposable {
+/** Creates tiered topics on a running cluster, and keeps a connection to each node. */
+export class TieredTopics implements Disposable {
   readonly folder: string;
   readonly #cluster: NodeCluster;
   readonly #clients = new Map<number, WireClient>();
 
-  private constructor(folder: string, cluster: NodeCluster) {
+  /** The nodes share `folder`. */
+  constructor(cluster: NodeCluster, folder: string) {
     this.folder = folder;
     this.#cluster = cluster;
-  }
-
-  /** Starts as many nodes, with ids from 1 on and a folder that they share. */
-  static async start(nodes: number): Promise<TieredCluster> {
-    const folder = temporaryDirectory();
-    const settings = { ...tieredNode(folder), ...DELETES_AT_ONCE };
-    return new TieredCluster(folder, await startNodes(nodes, settings));
   }
 
   async client(id: number): Promise<WireClient> {
@@ -84,19 +78,18 @@ export class TieredCluster implements AsyncDisposable {
     return new TieredTopic(this, name);
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
+  [Symbol.dispose](): void {
     for (const client of this.#clients.values()) client[Symbol.dispose]();
-    await this.#cluster[Symbol.asyncDispose]();
   }
 }
 
 /** A topic of the cluster. All methods mean partition 0 unless told otherwise, and ask its leader. */
 class TieredTopic {
   readonly topic: string;
-  readonly #cluster: TieredCluster;
+  readonly #cluster: TieredTopics;
   readonly #written = new Map<number, number>();
 
-  constructor(cluster: TieredCluster, topic: string) {
+  constructor(cluster: TieredTopics, topic: string) {
     this.#cluster = cluster;
     this.topic = topic;
   }
