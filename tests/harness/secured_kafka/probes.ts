@@ -17,6 +17,8 @@ import { passwordVariable } from "./deployment.ts";
 /** For each client that gets in, its principal, followed by "(denied)" if it may not describe the cluster. */
 export type Verdicts = Record<string, string>;
 
+type Tls = Parameters<typeof WireClient.connect>[1];
+
 /** The holders of client certificates. Only alice's is valid. */
 const CERTIFICATES = ["alice", "other_ca", "revoked", "expired"];
 const ANY = 1;
@@ -71,10 +73,13 @@ export class Probes {
     );
   }
 
+  /**
+   * The clients connect concurrently. Deno cannot turn off Nagle's algorithm on a TLS connection with a client
+   * certificate, so each connection waits about 40 ms for a delayed ACK.
+   */
   async verdictsOf(port: number): Promise<Verdicts> {
-    const verdicts: Verdicts = {};
     const caCerts = [this.#read("ca.pem")];
-    const transports = new Map<string, Parameters<typeof WireClient.connect>[1]>([
+    const transports = new Map<string, Tls>([
       ["plaintext", undefined],
       ["TLS", { caCerts }],
       ...CERTIFICATES.map((name) =>
@@ -84,25 +89,28 @@ export class Probes {
         }] as const
       ),
     ]);
-    for (const [transport, tls] of transports) {
-      const attempt = async (login: ClientLogin | null) => {
-        using client = await WireClient.connect({ host: "127.0.0.1", port }, tls);
-        return await verdictOf(client, login);
-      };
-      const anonymous = await attempt(null);
-      if (anonymous === "no connection") continue;
-      if (anonymous !== "refused") {
-        verdicts[transport] = anonymous;
-        continue;
-      }
-      // The other certificates show whether TLS lets them through; one valid password or token is enough for that.
-      const isMain = !transport.startsWith("certificate") || transport.endsWith("alice");
-      for (const [name, login] of this.#logins) {
-        const verdict = isMain || !name.includes(" ") ? await attempt(login) : "refused";
-        if (verdict !== "refused" && verdict !== "no connection") verdicts[`${transport}, ${name}`] = verdict;
-      }
-    }
-    return verdicts;
+    const found = await Promise.all(
+      [...transports].map(([transport, tls]) => this.#admittedOver(transport, port, tls)),
+    );
+    return Object.fromEntries(found.flat());
+  }
+
+  /** Returns the clients that get in over one transport, each with its verdict. */
+  async #admittedOver(transport: string, port: number, tls: Tls): Promise<(readonly [string, string])[]> {
+    const attempt = async (login: ClientLogin | null) => {
+      using client = await WireClient.connect({ host: "127.0.0.1", port }, tls);
+      return await verdictOf(client, login);
+    };
+    const anonymous = await attempt(null);
+    if (anonymous === "no connection") return [];
+    if (anonymous !== "refused") return [[transport, anonymous]];
+    // The other certificates show whether TLS lets them through; one valid password or token is enough for that.
+    const isMain = !transport.startsWith("certificate") || transport.endsWith("alice");
+    const verdicts = await Promise.all(
+      [...this.#logins].filter(([name]) => isMain || !name.includes(" "))
+        .map(async ([name, login]) => [`${transport}, ${name}`, await attempt(login)] as const),
+    );
+    return verdicts.filter(([, verdict]) => verdict !== "refused" && verdict !== "no connection");
   }
 }
 
