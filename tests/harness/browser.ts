@@ -112,3 +112,20 @@ export class TestBrowser implements AsyncDisposable {
     await this.#browser.close();
   }
 }
+
+/**
+ * One browser for all tests of a file, which starts at its first use. A test borrows it with `await using`, and its
+ * pages close when the test ends. Pages have profiles of their own, so tests share no cookies, storage or connections.
+ */
+export function sharedBrowser(): () => Promise<Pick<TestBrowser, "show" | "showTabs"> & AsyncDisposable> {
+  let opened: TestBrowser | undefined;
+  Deno.test.afterAll(() => opened?.[Symbol.asyncDispose]());
+  return async () => {
+    const browser = opened ??= await TestBrowser.open(findBrowser()!);
+    return {
+      show: (window) => browser.show(window),
+      showTabs: (count) => browser.showTabs(count),
+      [Symbol.asyncDispose]: () => browser.closePages(),
+    };
+  };
+}

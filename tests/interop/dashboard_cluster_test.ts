@@ -3,13 +3,15 @@
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import { bytes, count, UNKNOWN } from "../../src/tools/http/dashboard/client/format.ts";
-import { BROWSER, findBrowser, TestBrowser } from "../harness/browser.ts";
+import { BROWSER, sharedBrowser } from "../harness/browser.ts";
 import { startCluster } from "../harness/broker.ts";
 import { commands } from "../harness/command.ts";
 import { becomes, eventually } from "../harness/eventually.ts";
 import { requires } from "../harness/requires.ts";
 import { Rest } from "../harness/rest.ts";
 import { go, press, rowsOf, shows, submit } from "./console/steps.ts";
+
+const borrowBrowser = sharedBrowser();
 
 // deno-lint-ignore no-explicit-any -- the JSON of the commands
 type Json = any;
@@ -150,7 +152,7 @@ requires(BROWSER).test("the dashboard of three nodes agrees with the commands", 
   await eventually(() =>
     rest.done("POST", "/consumer-groups/billing/reset", { to: "5", topics: [{ topic: "orders" }] })
   );
-  await using browser = await TestBrowser.open(findBrowser()!);
+  await using browser = await borrowBrowser();
   const { page } = await browser.show({ width: 1280, height: 800, colours: "light" });
   await page.goto(url);
   const compare = async () => {
@@ -215,7 +217,7 @@ requires(BROWSER).test(
     const [serving, third] = cluster.ids.filter((id) => id !== leaderId) as [number, number];
     const card = (id: number) => `article[aria-label="Broker ${id}"]`;
     await succeed("topic create orders -p 6 -r 2");
-    await using browser = await TestBrowser.open(findBrowser()!);
+    await using browser = await borrowBrowser();
     const { page } = await browser.show({ width: 1280, height: 800, colours: "light" });
     await page.goto(`${cluster.node(serving).httpUrl}/#/brokers`);
     const undo = async (effects: RegExp) => {

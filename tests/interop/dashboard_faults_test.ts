@@ -1,7 +1,7 @@
 /** The dashboard of a cluster that is partly or wholly down, or that is moving partitions. */
 
 import assert from "node:assert/strict";
-import { BROWSER, findBrowser, TestBrowser } from "../harness/browser.ts";
+import { BROWSER, sharedBrowser } from "../harness/browser.ts";
 import { startCluster } from "../harness/broker.ts";
 import { commands } from "../harness/command.ts";
 import { DemoProcess } from "../harness/demo.ts";
@@ -9,6 +9,8 @@ import { becomes } from "../harness/eventually.ts";
 import { startNodes } from "../harness/node.ts";
 import { requires } from "../harness/requires.ts";
 import { dialog, go, press, rowsOf, shows, submit } from "./console/steps.ts";
+
+const borrowBrowser = sharedBrowser();
 
 const LAPTOP = { width: 1280, height: 800, colours: "light" } as const;
 
@@ -27,7 +29,7 @@ requires(BROWSER).test("the records page names an offline partition, and shows t
   const lost = (await leaders()).indexOf(2);
   await cluster.node(2).kill();
   await becomes(async () => JSON.parse(await output("cluster status -o json")).totals.offline, 1);
-  await using browser = await TestBrowser.open(findBrowser()!);
+  await using browser = await borrowBrowser();
   const { page } = await browser.show(LAPTOP);
   await page.goto(`${cluster.node(1).httpUrl}/#/topics/t`);
   const note = `Partition ${lost} was offline`;
@@ -55,7 +57,7 @@ requires(BROWSER).test(
     await succeed("produce t --compression none -n 880 -k : --template {{n}}:" + "x".repeat(20_000));
     const rate = "leader.replication.throttled.rate";
     await succeed(`config set ${rate}=5000000 --broker 1`);
-    await using browser = await TestBrowser.open(findBrowser()!);
+    await using browser = await borrowBrowser();
     const { page } = await browser.show(LAPTOP);
     await page.goto(`http://127.0.0.1:${nodes.nodes[0]!.node.httpAddress!.port}/#/brokers/2`);
 
@@ -103,7 +105,7 @@ requires(BROWSER).test(
     await succeed("produce d", "x\n");
     await succeed("group reset g --topic d --to start");
     await succeed("cluster drain 3 --fewer-replicas");
-    await using browser = await TestBrowser.open(findBrowser()!);
+    await using browser = await borrowBrowser();
     const { page } = await browser.show(LAPTOP);
     await page.goto(`${demo.url}#/brokers`);
     await shows(page, 'article[aria-label="Broker 3"]', "Drained");

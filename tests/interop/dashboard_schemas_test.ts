@@ -1,12 +1,12 @@
 /** Records that have schemas, in a real browser: decoded, with the schema beside them. */
 
 import assert from "node:assert/strict";
-import { BROWSER, findBrowser, TestBrowser } from "../harness/browser.ts";
+import { BROWSER, sharedBrowser } from "../harness/browser.ts";
 import { requires } from "../harness/requires.ts";
 import { startNode } from "../harness/node.ts";
 import { REST_CONFIGS } from "../harness/rest.ts";
 
-const browserPath = findBrowser();
+const borrowBrowser = sharedBrowser();
 
 requires(BROWSER).test({
   name: "the dashboard shows a record decoded, with the subject, version and text of its schema",
@@ -26,7 +26,7 @@ requires(BROWSER).test({
     assert.equal((await rest.ask("POST", "/topics/t/produce", { text })).status, 200);
     await rest.done("POST", "/topics/t/produce", { value: "plain" });
 
-    await using browser = await TestBrowser.open(browserPath!);
+    await using browser = await borrowBrowser();
     const { page, complaints } = await browser.show();
     const { port } = node.node.httpAddress!;
     await page.goto(`http://127.0.0.1:${port}/#/topics/t/records`);
@@ -72,7 +72,7 @@ requires(BROWSER).test({
     const refund = "\0\0\0\0\x01\x02\x02\x12\x03";
     await rest.done("POST", "/topics/t/produce", { value: `${refund}old\x18\x07` });
 
-    await using browser = await TestBrowser.open(browserPath!);
+    await using browser = await borrowBrowser();
     const { page } = await browser.show();
     await page.goto(`http://127.0.0.1:${node.node.httpAddress!.port}/#/topics/t/records`);
     await page.locator("tr.record td.key").click();
@@ -96,7 +96,7 @@ requires(BROWSER).test({
     await rest.ask("POST", "/topics/avro/produce", { text });
     await rest.done("POST", "/topics/plain/produce", { valueBase64: "AAAAAAAAAAc=" });
 
-    await using browser = await TestBrowser.open(browserPath!);
+    await using browser = await borrowBrowser();
     const edit = async (topic: string, query: string, [shown, typed]: readonly [string, string]) => {
       const { page } = await browser.show();
       await page.goto(`http://127.0.0.1:${node.node.httpAddress!.port}/#/topics/${topic}/records${query}`);
@@ -122,7 +122,7 @@ requires(BROWSER).test({
   async fn() {
     await using node = await startNode(REST_CONFIGS);
     const { rest } = node;
-    await using browser = await TestBrowser.open(browserPath!);
+    await using browser = await borrowBrowser();
     // A NaN with a payload, which is no UTF-8 and has the wrong length for an int.
     const valueBase64 = "//gAAAAAAAc=";
     for (const type of ["double", "long", "int", "hex", "string"]) {
@@ -147,7 +147,7 @@ requires(BROWSER).test({
   async fn() {
     await using node = await startNode(REST_CONFIGS);
     await node.rest.done("POST", "/topics/t/produce", { value: "a" });
-    await using browser = await TestBrowser.open(browserPath!);
+    await using browser = await borrowBrowser();
     const { page } = await browser.show();
     const body = 'event: reset\ndata: {"partition":0,"from":1,"to":5}\n\n';
     await page.route(
@@ -170,7 +170,7 @@ requires(BROWSER).test({
       await rest.done("POST", `/topics/${topic}`, { partitions: 5, configs: { "cleanup.policy": policy } });
       await rest.done("POST", `/topics/${topic}/produce?partitioner=${hash}`, { records });
     }
-    await using browser = await TestBrowser.open(browserPath!);
+    await using browser = await borrowBrowser();
     const { page } = await browser.show();
     await page.goto(`http://127.0.0.1:${node.node.httpAddress!.port}/#/topics/plain/records`);
     await page.locator("tr.record td.key").getByText("k1", { exact: true }).click();

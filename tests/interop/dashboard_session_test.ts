@@ -4,13 +4,13 @@ import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import { BrokerConfig } from "../../src/common/config/broker_config.ts";
 import { temporaryDirectory } from "../harness/broker.ts";
-import { BROWSER, findBrowser, TestBrowser } from "../harness/browser.ts";
+import { BROWSER, sharedBrowser } from "../harness/browser.ts";
 import { startNode } from "../harness/node.ts";
 import { startTeam } from "../harness/permissions/team.ts";
 import { requires } from "../harness/requires.ts";
 import { dialog, go, logIn, press, shows, submit } from "./console/steps.ts";
 
-const browserPath = findBrowser();
+const borrowBrowser = sharedBrowser();
 
 requires(BROWSER).test(
   "an expired session hides the page, and a dialog returns after its user has logged in again",
@@ -23,7 +23,7 @@ requires(BROWSER).test(
       "cluster.first.users": "admin:a",
     });
     await using node = await startNode(config);
-    await using browser = await TestBrowser.open(browserPath!);
+    await using browser = await borrowBrowser();
     const page = (await browser.showTabs(1))[0]!;
     const base = `http://127.0.0.1:${node.node.httpAddress!.port}`;
     await page.goto(`${base}/#/topics`);
@@ -60,7 +60,7 @@ requires(BROWSER).test(
   async () => {
     await using team = await startTeam();
     await team.admin.succeed("topic delete shop.orders");
-    await using browser = await TestBrowser.open(browserPath!);
+    await using browser = await borrowBrowser();
     const { page } = await browser.show();
     await page.goto(`${team.httpUrl}/#/topics`);
     await logIn(page, "shop", "shop");
@@ -83,7 +83,7 @@ requires(BROWSER).test(
   async () => {
     await using team = await startTeam();
     await team.admin.succeed("produce payroll", "secret\n");
-    await using browser = await TestBrowser.open(findBrowser()!);
+    await using browser = await borrowBrowser();
     const [first, hidden, editing, deaf] = await browser.showTabs(4) as [Page, Page, Page, Page];
     await first.goto(team.httpUrl);
     await logIn(first, "admin", "admin");
@@ -125,7 +125,7 @@ requires(BROWSER).test("a lost permission is neither a deletion nor an outage", 
     operations: ["read"],
     resources: ["topic:lent"],
   });
-  await using browser = await TestBrowser.open(findBrowser()!);
+  await using browser = await borrowBrowser();
   const { page } = await browser.show();
   await page.goto(`${team.httpUrl}/#/topics/lent`);
   await logIn(page, "shop", "shop");

@@ -1,18 +1,18 @@
 /** A browser opens only six connections to one server. More tabs than that must keep working. */
 
-import { BROWSER, findBrowser, TestBrowser } from "../harness/browser.ts";
+import { BROWSER, sharedBrowser } from "../harness/browser.ts";
 import { requires } from "../harness/requires.ts";
 import { startNode } from "../harness/node.ts";
 import { REST_CONFIGS } from "../harness/rest.ts";
 
-const browserPath = findBrowser();
+const borrowBrowser = sharedBrowser();
 
 requires(BROWSER).test({
   name: "seven visible tabs of the dashboard all get responses and live updates",
   async fn() {
     await using node = await startNode(REST_CONFIGS);
     await node.rest.done("POST", "/topics/t/produce", { value: "first" });
-    await using browser = await TestBrowser.open(browserPath!);
+    await using browser = await borrowBrowser();
     const tabs = await browser.showTabs(7);
     const base = `http://127.0.0.1:${node.node.httpAddress!.port}/#/topics`;
     for (const tab of tabs) {
@@ -36,7 +36,7 @@ requires(BROWSER).test({
   name: "a tab of the dashboard shows the findings that another tab has requested",
   async fn() {
     await using node = await startNode(REST_CONFIGS);
-    await using browser = await TestBrowser.open(browserPath!);
+    await using browser = await borrowBrowser();
     const [first, second] = await browser.showTabs(2);
     const base = `http://127.0.0.1:${node.node.httpAddress!.port}/`;
     await first!.route("**/cluster/findings", () => {});

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { startBroker } from "../harness/broker.ts";
-import { BROWSER, findBrowser, TestBrowser } from "../harness/browser.ts";
+import { BROWSER, sharedBrowser } from "../harness/browser.ts";
 import { commands } from "../harness/command.ts";
 import { becomes } from "../harness/eventually.ts";
 import { startNodes } from "../harness/node.ts";
@@ -11,7 +11,7 @@ import { requires } from "../harness/requires.ts";
 import { WireClient } from "../harness/wire.ts";
 import { dialog, go, logIn, press, shows, submit } from "./console/steps.ts";
 
-const browserPath = findBrowser();
+const borrowBrowser = sharedBrowser();
 
 requires(BROWSER).test(
   "dialogs send one record per decision, and only the fields that they show",
@@ -19,7 +19,7 @@ requires(BROWSER).test(
     await using broker = await startBroker({ http: "127.0.0.1:0" });
     using client = await WireClient.connect(broker.address);
     await createTopic(client, "t");
-    await using browser = await TestBrowser.open(browserPath!);
+    await using browser = await borrowBrowser();
     const { page } = await browser.show();
     await page.goto(`${broker.httpUrl}/#/topics/t/partitions`);
     await press(page, "Send a record");
@@ -65,7 +65,7 @@ requires(BROWSER).test(
     };
     await using one = await startBroker(options);
     await using other = await startBroker(options);
-    await using browser = await TestBrowser.open(browserPath!);
+    await using browser = await borrowBrowser();
     const [first, second, third] = await browser.showTabs(3);
     for (const [page, { httpUrl }] of [[first!, one], [second!, other]] as const) {
       await page.goto(httpUrl);
@@ -93,7 +93,7 @@ requires(BROWSER).test(
     await succeed("produce t --compression none", `${"x".repeat(100_000)}\n`.repeat(100));
     const [{ leaderId: leader }] = JSON.parse(await output("topic describe t -o json"))[0].partitions;
     await succeed(`cluster reassign --partition t:0=${3 - leader} --execute`);
-    await using browser = await TestBrowser.open(browserPath!);
+    await using browser = await borrowBrowser();
     const { page } = await browser.show();
     await page.goto(`http://127.0.0.1:${nodes.nodes[0]!.node.httpAddress!.port}/#/brokers`);
     await shows(page, "table", /t-0.*\d%/);
