@@ -11,6 +11,7 @@ import { messageOf } from "../../src/common/core/errors.ts";
 import { Authorizer } from "../../src/common/security/acl/authorizer.ts";
 import { Access } from "../../src/engine/server/access/access.ts";
 import golden from "../../tests/golden/rights.json" with { type: "json" };
+import { startMatrixNode } from "../../tests/harness/permissions/matrix_node.ts";
 import { type Probe, setProbeRunner } from "../../tests/harness/permissions/probe.ts";
 import {
   askAs,
@@ -19,7 +20,6 @@ import {
   type PermissionsAnswers,
   perUser,
   prepare,
-  startMatrixNode,
   targetOf,
 } from "../../tests/harness/permissions_matrix.ts";
 

@@ -33,9 +33,6 @@ import { ID_OF, permissionsCases, victim } from "./permissions_cases.ts";
 import { WireClient } from "./wire.ts";
 import { probe } from "./permissions/probe.ts";
 import { apiVersions } from "../../src/common/protocol/messages/18_api_versions.ts";
-import { BrokerConfig } from "../../src/common/config/broker_config.ts";
-import { temporaryDirectory } from "./broker.ts";
-import { startNode, type TestNode } from "./node.ts";
 
 /** A request, at every version unless said. */
 export interface PermissionsCase {
@@ -138,21 +135,6 @@ export const permissionsConfigs: Readonly<Record<string, string>> = {
   // All users commit at once, and a slow disk must not be their answer.
   "offsets.commit.timeout.ms": "120000",
 };
-
-/** Starts a node in this process with the users of the matrix. */
-export function startMatrixNode(): Promise<TestNode> {
-  const settings = Object.entries({
-    ...permissionsConfigs,
-    "listeners": "PLAINTEXT://127.0.0.1:0",
-    "controller.listen": "127.0.0.1:0",
-    "http.listen": "off",
-    "log.dirs": temporaryDirectory(),
-  });
-  // `BrokerConfig.of` does not accept the configs of a listener.
-  return startNode(
-    new BrokerConfig(new Map(settings.map(([name, text]) => [name, { text, origin: "program" }]))),
-  );
-}
 
 function jaas(): string {
   const known = ["admin", ...users.map(({ name }) => login(name))];

@@ -8,11 +8,12 @@ import { printExact } from "../../../src/common/core/text/exact_json.ts";
 import { apiVersions } from "../../../src/common/protocol/messages/18_api_versions.ts";
 import { forward } from "../../../src/common/protocol/own/forward.ts";
 import { bootstrapOf } from "../../harness/broker.ts";
+import { startMatrixNode } from "../../harness/permissions/matrix_node.ts";
 import { allApis, DENIAL } from "../../harness/permissions/apis.ts";
 import { probe } from "../../harness/permissions/probe.ts";
 import { requestOf } from "../../harness/request_values.ts";
 import { permissionsCases } from "../../harness/permissions_cases.ts";
-import { connect, startMatrixNode, targetOf } from "../../harness/permissions_matrix.ts";
+import { connect, targetOf } from "../../harness/permissions_matrix.ts";
 
 /** These need no permission. FindSchema has the registry's error codes, and is in `conditional_checks_test.ts`. */
 const EXEMPT = /^(ApiVersions|Sasl|FindSchema)|Telemetry|DelegationToken/;
