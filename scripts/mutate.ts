@@ -210,14 +210,11 @@ function note(mutation: Mutation, outcome: Outcome, commit: string, settings: Se
 }
 
 async function main(): Promise<void> {
-  const { values, positionals: args } = taskArguments(import.meta, {
-    seeds: TEXT,
-    seconds: TEXT,
-    timeout: TEXT,
-    out: TEXT,
-    from: TEXT,
-    jobs: TEXT,
-  }, { maxPositionals: Infinity });
+  const { values, positionals: args } = taskArguments(
+    import.meta,
+    { seeds: TEXT, seconds: TEXT, timeout: TEXT, out: TEXT, from: TEXT, jobs: TEXT },
+    { maxPositionals: Infinity },
+  );
   const settings: Settings = {
     seeds: countArgument("seeds", values.seeds, 60),
     seconds: numberArgument("seconds", values.seconds, 10),

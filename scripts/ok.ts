@@ -81,12 +81,11 @@ async function runTests(
 }
 
 if (import.meta.main) {
-  const { values, positionals: names } = taskArguments(import.meta, {
-    changed: FLAG,
-    "no-tests": FLAG,
-    suite: TEXT,
-    job: TEXT,
-  }, { maxPositionals: Infinity });
+  const { values, positionals: names } = taskArguments(
+    import.meta,
+    { changed: FLAG, "no-tests": FLAG, suite: TEXT, job: TEXT },
+    { maxPositionals: Infinity },
+  );
   const job = parseJob(values.job ?? "1/1");
   const suites = parseSuites(values.suite);
   const available = [...programChecks, ...sourceChecks].filter((check) =>

@@ -15,8 +15,7 @@ log.dirs=/var/lib/sluice
 listeners=PLAINTEXT://127.0.0.1:9092
 `;
 
-const control = (architecture: string, runtime: string) =>
-  `Package: sluice
+const control = (architecture: string, runtime: string) => `Package: sluice
 Version: ${VERSION}
 Architecture: ${architecture}
 Maintainer: The Sluice authors <sluice@localhost>

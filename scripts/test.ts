@@ -28,12 +28,11 @@ function needsPackage(path: string): boolean {
 }
 
 if (import.meta.main) {
-  const { values: { filter, ...flags }, positionals: paths } = taskArguments(import.meta, {
-    filter: TEXT,
-    "fail-fast": FLAG,
-    "trace-leaks": FLAG,
-    "inspect-brk": FLAG,
-  }, { maxPositionals: Infinity });
+  const { values: { filter, ...flags }, positionals: paths } = taskArguments(
+    import.meta,
+    { filter: TEXT, "fail-fast": FLAG, "trace-leaks": FLAG, "inspect-brk": FLAG },
+    { maxPositionals: Infinity },
+  );
   const args = Object.entries(flags).filter(([, isSet]) => isSet).map(([name]) => `--${name}`);
   if (filter !== undefined) args.push("--filter", filter);
   const files = paths.length === 0 ? allTests() : [...new Set(paths.flatMap(testsAt))];

@@ -50,7 +50,7 @@ jobs:
       - uses: actions/setup-node@v6
         with:
           node-version: 26
-      - run: npx -y deno@2.9.10 task verify
+      - run: npx -y deno@2.9.11 task verify
         working-directory: my café
   # The gate runs Deno's bundle without compiling it. A compiled one is kept only when it passes the trial.
   deno-compile:
@@ -65,4 +65,4 @@ jobs:
       - uses: actions/setup-node@v6
         with:
           node-version: 26
-      - run: npx -y deno@2.9.10 task compile --with deno
+      - run: npx -y deno@2.9.11 task compile --with deno

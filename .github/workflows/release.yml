@@ -21,7 +21,7 @@ jobs:
         with:
           node-version: 26
       - run: >-
-          npx -y deno@2.9.10 task release "$GITHUB_REF_NAME"
+          npx -y deno@2.9.11 task release "$GITHUB_REF_NAME"
           "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/releases/download/$GITHUB_REF_NAME"
       - uses: actions/upload-artifact@v7
         with:
@@ -54,14 +54,14 @@ jobs:
           name: release
           path: dist/release
       - name: The executable
-        run: chmod +x "$FILE" && npx -y deno@2.9.10 task trial "$FILE"
+        run: chmod +x "$FILE" && npx -y deno@2.9.11 task trial "$FILE"
       - name: The code signature
         if: matrix.file == 'sluice-darwin-arm64'
         run: codesign --verify --strict "$FILE"
       - name: The package for npm
         run: |
           npm install --global ./dist/release/sluice-[0-9]*.tgz
-          npx -y deno@2.9.10 task trial node "$(npm root --global)/sluice/src/package/sluice.js"
+          npx -y deno@2.9.11 task trial node "$(npm root --global)/sluice/src/package/sluice.js"
       - uses: actions/setup-python@v6
         with:
           python-version: "3.15"
@@ -76,7 +76,7 @@ jobs:
         if: runner.os == 'Linux'
         run: |
           sudo apt-get install -y ./dist/release/*_"$(dpkg --print-architecture)".deb
-          npx -y deno@2.9.10 task trial /usr/bin/sluice
+          npx -y deno@2.9.11 task trial /usr/bin/sluice
       - name: The executable for musl
         if: runner.os == 'Linux'
         run: |

@@ -19,7 +19,7 @@ jobs:
           node-version: 26
       - id: pages
         uses: actions/configure-pages@v6
-      - run: npx -y deno@2.9.10 task site
+      - run: npx -y deno@2.9.11 task site
         env:
           SITE_BASE: ${{ steps.pages.outputs.base_path }}/
           SITE_SOURCES: ${{ github.server_url }}/${{ github.repository }}/blob/main

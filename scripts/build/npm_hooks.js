@@ -22,7 +22,7 @@ const NPX_OPTIONS = [
   "--package-lock-only=false",
   "--bin-links=true",
   "--include=optional",
-  "--package=deno@2.9.10",
+  "--package=deno@2.9.11",
 ].join(" ");
 
 function build() {

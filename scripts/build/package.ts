@@ -29,12 +29,15 @@ async function writeCode(): Promise<void> {
   );
   if (exists(FOLDER)) Deno.removeSync(root + FOLDER, { recursive: true });
   // The client shares no file with the rest, so that it can be packed and bundled alone.
-  await bundle({ client: client! }, {
-    folder: `${root}${FOLDER}/client`,
-    plugins: [rareParts, withoutDescriptions],
-    // It only finds the command, which the client never starts. Users' bundlers would warn about it.
-    define: { "import.meta.url": '""' },
-  });
+  await bundle(
+    { client: client! },
+    {
+      folder: `${root}${FOLDER}/client`,
+      plugins: [rareParts, withoutDescriptions],
+      // It only finds the command, which the client never starts. Users' bundlers would warn about it.
+      define: { "import.meta.url": '""' },
+    },
+  );
   await bundle(others, {
     folder: `${root}${FOLDER}/sluice`,
     external: ["rolldown"],

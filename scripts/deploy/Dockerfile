@@ -7,7 +7,7 @@ FROM --platform=$BUILDPLATFORM node:26-bookworm-slim AS build
 ARG TARGETARCH
 WORKDIR /build
 COPY . .
-RUN npx -y deno@2.9.10 task compile --with bun --output /sluice \
+RUN npx -y deno@2.9.11 task compile --with bun --output /sluice \
   --target "linux-$(echo "${TARGETARCH:-$(dpkg --print-architecture)}" | sed s/amd64/x64/)"
 
 # The health checks of compose files often use nc.

@@ -67,8 +67,8 @@ function apiFile(
   const declarations = `${renderMessages([request, response])}
 /** API ${key}. */
 export const ${lowerFirst(name)} = api(${key}, "${name}", ${lowerFirst(request.name)}, ${
-    lowerFirst(response.name)
-  });
+  lowerFirst(response.name)
+});
 
 ${typeOf(request)}/** The response to encode; fields with defaults may be left out. */
 export type ${response.name} = Encodable<typeof ${lowerFirst(response.name)}>;

@@ -126,10 +126,11 @@ export async function makeSecurityFiles(directory: string): Promise<SecurityFile
     "source.p12",
   );
   for (
-    const [name, type] of [["node.jks", "JKS"], ["node.p12", "PKCS12"], [
-      "node_with_secret.p12",
-      "PKCS12",
-    ]] as const
+    const [name, type] of [
+      ["node.jks", "JKS"],
+      ["node.p12", "PKCS12"],
+      ["node_with_secret.p12", "PKCS12"],
+    ] as const
   ) {
     const source = ["-srckeystore", "source.p12", "-srcstorepass", STORE_PASSWORD];
     await keytool(

@@ -79,11 +79,11 @@ const variablesOf = (text: string) => text.trim().split(/\s+/).map((one) => `--e
 
 async function plainRun(podman: Podman, folder: string): Promise<void> {
   // As OpenShift and the "restricted" standard run it.
-  await start(podman, ["--user=123456:0", "--passwd=false", "--read-only", "--cap-drop=all", "--cpus=1"], [
-    "broker",
-    "--cores",
-    "all",
-  ]);
+  await start(
+    podman,
+    ["--user=123456:0", "--passwd=false", "--read-only", "--cap-drop=all", "--cpus=1"],
+    ["broker", "--cores", "all"],
+  );
   await waitUntil(podman, `[ -e "$SLUICE_IMAGE" ] && ${HEALTH} && echo a | sluice produce t`);
   assert.match(await podman("logs", "kafka"), / as node 1, http:..0.0.0.0:8080, data in .data,/);
 

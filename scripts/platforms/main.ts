@@ -36,9 +36,11 @@ const CHECKS: Readonly<Record<string, (folder: string) => Promise<void>>> = {
   installs,
 };
 
-const { values, positionals: named } = taskArguments(import.meta, { keep: FLAG, jobs: TEXT, inside: TEXT }, {
-  maxPositionals: Infinity,
-});
+const { values, positionals: named } = taskArguments(
+  import.meta,
+  { keep: FLAG, jobs: TEXT, inside: TEXT },
+  { maxPositionals: Infinity },
+);
 
 // With this option, the program runs one check in its own process.
 if (values.inside !== undefined) {

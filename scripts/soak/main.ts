@@ -29,12 +29,16 @@ const CONFIGS = {
   "transactional.id.expiration.ms": 60_000,
 };
 
-const { values, positionals: [executable = "dist/sluice"] } = taskArguments(import.meta, {
-  "samples": { type: "string", default: "20" },
-  "rounds": { type: "string", default: "60" },
-  "round-ms": { type: "string", default: "5000" },
-  "leak-mib": { type: "string", default: "0" },
-}, { maxPositionals: 1 });
+const { values, positionals: [executable = "dist/sluice"] } = taskArguments(
+  import.meta,
+  {
+    "samples": { type: "string", default: "20" },
+    "rounds": { type: "string", default: "60" },
+    "round-ms": { type: "string", default: "5000" },
+    "leak-mib": { type: "string", default: "0" },
+  },
+  { maxPositionals: 1 },
+);
 
 function numberOf(name: keyof typeof values, least: number): number {
   const value = Number(values[name]);

@@ -108,12 +108,11 @@ export class QueryChannel {
 
   /** The next messages whose keys begin with `prefix`; messages that are not JSON objects are skipped. */
   async receive(prefix: string, maxWaitMs: number): Promise<[key: string, message: object][]> {
-    const fetched = await new RangeReader(this.#cluster, { topic: this.#topic, partition: 0 }, {
-      from: this.#offset,
-      maxBytes: 4_194_304,
-      maxWaitMs,
-      isolation: "read_uncommitted",
-    }).next();
+    const fetched = await new RangeReader(
+      this.#cluster,
+      { topic: this.#topic, partition: 0 },
+      { from: this.#offset, maxBytes: 4_194_304, maxWaitMs, isolation: "read_uncommitted" },
+    ).next();
     if (fetched === null) return [];
     this.#offset = fetched.nextOffset;
     return [...messagesIn(fetched, prefix)];

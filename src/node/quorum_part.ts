@@ -161,17 +161,20 @@ export class QuorumPart {
     context.image = () => member.quorum.image;
     const { config, meta: { nodeId, clusterId } } = place;
     await listener.secure(config, member.quorum);
-    const watch = new LeaderWatch({ member, transport }, {
-      clock: platform.clock,
-      timers: platform.timers,
-      logger,
-      recall: async () => {
-        await recallCluster({ quorum: member.quorum, nodeId, search, config });
-        if (member.quorum.logEndOffset === 0) {
-          await checkProvisionalId({ config, clusterId }, search).catch((error) => onFailure?.(error));
-        }
+    const watch = new LeaderWatch(
+      { member, transport },
+      {
+        clock: platform.clock,
+        timers: platform.timers,
+        logger,
+        recall: async () => {
+          await recallCluster({ quorum: member.quorum, nodeId, search, config });
+          if (member.quorum.logEndOffset === 0) {
+            await checkProvisionalId({ config, clusterId }, search).catch((error) => onFailure?.(error));
+          }
+        },
       },
-    });
+    );
     context.onFailure(() => watch.stop());
     const unwatchRemoval = watchRemoval(member.quorum, { ...platform, id: nodeId, logger });
     context.onFailure(unwatchRemoval);

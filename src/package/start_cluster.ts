@@ -19,14 +19,17 @@ export async function startCluster(options: ClusterOptions): Promise<RunningClus
   }
   const given = { ...typeof log === "string" && { "logging.level": log }, ...options.configs };
   const configs = Object.fromEntries(Object.entries(given).map(([name, value]) => [name, String(value)]));
-  const cluster = new DemoCluster({ brokers, mode: "fixture", configs, apply }, {
-    platform,
-    startCommand: platform.startHelper,
-    onLog(id, line) {
-      if (typeof log === "function") log(`node ${id} ${line}`);
-      else if (log !== false) process.stderr.writeNow(encodeUtf8(`node ${id} ${line}\n`));
+  const cluster = new DemoCluster(
+    { brokers, mode: "fixture", configs, apply },
+    {
+      platform,
+      startCommand: platform.startHelper,
+      onLog(id, line) {
+        if (typeof log === "function") log(`node ${id} ${line}`);
+        else if (log !== false) process.stderr.writeNow(encodeUtf8(`node ${id} ${line}\n`));
+      },
     },
-  });
+  );
   try {
     const http = await cluster.listen({ host: "127.0.0.1", port: 0 });
     await cluster.start();

@@ -47,15 +47,18 @@ const user = fc.constantFrom("4096", "5000").map((count) => ({
   "SCRAM-SHA-512": count,
 }));
 
-export const models = fc.record({
-  "topic a": topic,
-  "topic b": topic,
-  "group a": someOf("consumer.session.timeout.ms").filter(notEmpty),
-  "quota a": someOf("producer_byte_rate", "request_percentage").filter(notEmpty),
-  "acl a": fc.constant({}),
-  "acl b": fc.constant({}),
-  "user a": user,
-}, { requiredKeys: [] }).map((model) => JSON.parse(JSON.stringify(model)) as Model);
+export const models = fc.record(
+  {
+    "topic a": topic,
+    "topic b": topic,
+    "group a": someOf("consumer.session.timeout.ms").filter(notEmpty),
+    "quota a": someOf("producer_byte_rate", "request_percentage").filter(notEmpty),
+    "acl a": fc.constant({}),
+    "acl b": fc.constant({}),
+    "user a": user,
+  },
+  { requiredKeys: [] },
+).map((model) => JSON.parse(JSON.stringify(model)) as Model);
 
 /** Gives the topics of `model` at least the partitions that they have in `floor`, because a topic cannot lose any. */
 export function grownTo(model: Model, floor: Model): Model {

@@ -461,12 +461,15 @@ async function readCommitted(
     const records = await readBytes(log, next, { maxBytes: maxBytes(), upTo: log.lastStableOffset });
     if (records.length === 0) break;
     const endOffset = [...batches(records)].at(-1)!.nextOffset;
-    const fetched = new FetchedRecords({ topic: "t", partition: 0 }, {
-      records,
-      fromOffset: next,
-      highWatermark: log.highWatermark,
-      abortedTransactions: abortedTransactions(log, next, { endOffset }),
-    });
+    const fetched = new FetchedRecords(
+      { topic: "t", partition: 0 },
+      {
+        records,
+        fromOffset: next,
+        highWatermark: log.highWatermark,
+        abortedTransactions: abortedTransactions(log, next, { endOffset }),
+      },
+    );
     fetched.forEach(({ offset }) => seen.push(offset) > 0);
     next = fetched.nextOffset;
   }

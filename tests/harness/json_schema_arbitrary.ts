@@ -38,10 +38,10 @@ export function arbitraryOf(schema: AnySchema, options: ArbitraryOptions, name =
   const allowed = special ?? allowedBy(schema, options);
   const { junkPercent } = options;
   if (junkPercent === 0) return allowed;
-  return fc.oneof({ arbitrary: allowed, weight: 100 - junkPercent }, {
-    arbitrary: junk,
-    weight: junkPercent,
-  });
+  return fc.oneof(
+    { arbitrary: allowed, weight: 100 - junkPercent },
+    { arbitrary: junk, weight: junkPercent },
+  );
 }
 
 function allowedBy(schema: AnySchema, options: ArbitraryOptions): fc.Arbitrary<unknown> {

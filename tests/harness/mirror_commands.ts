@@ -11,9 +11,9 @@ export const CONFIGS = {
 };
 
 export function commandsFor({ address }: Pick<TestNode, "address">) {
-  const { run, output } = commands({ address }, {
-    usesVariable: true,
-    env: { SLUICE_SOURCE_PASSWORD: PASSWORD },
-  });
+  const { run, output } = commands(
+    { address },
+    { usesVariable: true, env: { SLUICE_SOURCE_PASSWORD: PASSWORD } },
+  );
   return { run, done: output };
 }

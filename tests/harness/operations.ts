@@ -151,10 +151,11 @@ async function shareGroups(ask: Operator): Promise<void> {
 
 async function configs(ask: Operator): Promise<void> {
   for (
-    const [path, name] of [["/topics/ops", "retention.ms"], ["/brokers/1", "log.retention.ms"], [
-      "/cluster",
-      "log.roll.ms",
-    ]]
+    const [path, name] of [
+      ["/topics/ops", "retention.ms"],
+      ["/brokers/1", "log.retention.ms"],
+      ["/cluster", "log.roll.ms"],
+    ]
   ) {
     await ask.done("PATCH", `${path}/configs`, { configs: { [name!]: 7_200_000 } });
     await ask.shows(`${path}/configs`, valueOf(name!), "7200000");

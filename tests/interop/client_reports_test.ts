@@ -88,11 +88,10 @@ requires(BROWSER).test({
     const name = "org.apache.kafka.producer.record";
     const attributes = { topic: "<img src=x onerror=alert(1)>\u202e" };
     await (await subscribed(client)).push(
-      otlp([{ name: `${name}.queue.time.avg`, value: 2.5 }, {
-        name: `${name}.error.total`,
-        delta: 3,
-        attributes,
-      }]),
+      otlp([
+        { name: `${name}.queue.time.avg`, value: 2.5 },
+        { name: `${name}.error.total`, delta: 3, attributes },
+      ]),
     );
     await using browser = await TestBrowser.open(browserPath!);
     const { page, complaints } = await browser.show();

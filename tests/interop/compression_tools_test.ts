@@ -60,11 +60,12 @@ const tools: readonly Tool[] = [
     codec: "zstd",
     aptPackage: "zstd",
     probe: ["zstd", "--version"],
-    compressors: [["zstd", "-3"], ["zstd", "-19", "--no-check"], ["zstd", "--fast=5"], [
-      "zstd",
-      "-5",
-      "--long",
-    ]],
+    compressors: [
+      ["zstd", "-3"],
+      ["zstd", "-19", "--no-check"],
+      ["zstd", "--fast=5"],
+      ["zstd", "-5", "--long"],
+    ],
     decompressor: ["zstd", "-d"],
   },
   {

@@ -108,10 +108,10 @@ const comparisons: Readonly<Record<string, (page: Page, json: Command) => Promis
   },
   async "#/quorum"(page, json) {
     const { quorum, totals } = await json("cluster status");
-    assert.deepEqual([await figure(page, "Leader"), await figure(page, "Epoch")], [
-      `Node ${quorum.leaderId}`,
-      count(quorum.leaderEpoch),
-    ]);
+    assert.deepEqual(
+      [await figure(page, "Leader"), await figure(page, "Epoch")],
+      [`Node ${quorum.leaderId}`, count(quorum.leaderEpoch)],
+    );
     assert.equal(
       (await rowsOf(page, "Partitions that are not in sync", ["State"])).length,
       totals.underReplicated,

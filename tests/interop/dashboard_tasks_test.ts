@@ -285,10 +285,12 @@ test("dead jobs can be inspected beyond the first hundred, and redriven by selec
     assert.match(stdout, /up to 3/);
   }
   for (
-    const [hash, selector] of [["", ".figures"], ["groups", "td"], ["flow", "svg"], [
-      `topics/${queue.topic}/clients`,
-      "td",
-    ]] as const
+    const [hash, selector] of [
+      ["", ".figures"],
+      ["groups", "td"],
+      ["flow", "svg"],
+      [`topics/${queue.topic}/clients`, "td"],
+    ] as const
   ) {
     await go(page, `#/${hash}`);
     await shows(page, selector, /up to \d/);

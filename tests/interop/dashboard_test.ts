@@ -415,12 +415,10 @@ async function isolationAndPausesAreSeen({ page }: WatchedPage): Promise<void> {
   const active = page.getByRole("article").filter({ hasText: "Active controller" }).getByRole("heading");
   const id = (await active.innerText()).replace("Node ", "");
   for (
-    const [node, harm, state, remedy] of [[id, "Isolate", "Isolated", "Heal"], [
-      "2",
-      "Freeze",
-      "Frozen",
-      "Thaw",
-    ]] as const
+    const [node, harm, state, remedy] of [
+      [id, "Isolate", "Isolated", "Heal"],
+      ["2", "Freeze", "Frozen", "Thaw"],
+    ] as const
   ) {
     await act(page, node, harm);
     await shows(page, `article[aria-label="Node ${node}"]`, state);

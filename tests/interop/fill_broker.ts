@@ -90,10 +90,13 @@ function shapes(at: number, long = "0123456789abcdef".repeat(40)): TestRecord[] 
       timestamp: timestamp + 2,
       key: "with headers",
       value: "h",
-      headers: [["trace", "abc"], ["trace", "twice"], ["empty", ""], ["null", null], [
-        "\u00fcnic\u00f6de",
-        "\u00e9",
-      ]],
+      headers: [
+        ["trace", "abc"],
+        ["trace", "twice"],
+        ["empty", ""],
+        ["null", null],
+        ["\u00fcnic\u00f6de", "\u00e9"],
+      ],
     },
   ];
 }

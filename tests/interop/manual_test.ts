@@ -42,13 +42,11 @@ const STORED =
 
 const SCENES: Readonly<Record<string, Scene | (() => Promise<Scene>)>> = {
   README: {
-    skip: [[/task compile|^export PATH/, "install/fresh_clone_test.ts runs it"], [
-      /task verify/,
-      ".ci/run runs it",
-    ], [
-      /task start/,
-      "it is `sluice broker` from the sources",
-    ]],
+    skip: [
+      [/task compile|^export PATH/, "install/fresh_clone_test.ts runs it"],
+      [/task verify/, ".ci/run runs it"],
+      [/task start/, "it is `sluice broker` from the sources"],
+    ],
     replace: [[/--cores all/g, "--cores 2 --data-dir two"]],
   },
   tutorial: {

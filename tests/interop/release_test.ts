@@ -67,10 +67,10 @@ Deno.test("the install script installs the downloaded executable only if its SHA
   const name = `sluice-${Deno.build.os}-${Deno.build.arch === "aarch64" ? "arm64" : "x64"}`;
   const program = (version: string) => `#!/bin/sh\necho sluice ${version}\n`;
   const sum = createHash("sha256").update(program("1.0.0")).digest("hex");
-  const files = new Map([[name, program("1.0.0")], [
-    "SHA256SUMS",
-    `${"0".repeat(64)}  ${name}.exe\n${sum}  ${name}\n`,
-  ]]);
+  const files = new Map([
+    [name, program("1.0.0")],
+    ["SHA256SUMS", `${"0".repeat(64)}  ${name}.exe\n${sum}  ${name}\n`],
+  ]);
   await using server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, ({ url }) => {
     const file = files.get(new URL(url).pathname.replace("/v1/", ""));
     return new Response(file, { status: file === undefined ? 404 : 200 });

@@ -60,10 +60,10 @@ Deno.test("cluster status and doctor trust the newest metadata, and name both en
   await staged.wait(20_000);
   const { id: leaderId } = staged.cluster.activeController!.plan;
   const status = await staged.withClient((client) => clusterStatus.run(client, {}));
-  assert.deepEqual([status.quorum?.leaderId, status.brokers.map(({ state }) => state)], [
-    leaderId,
-    ["fenced", "alive", "alive"],
-  ]);
+  assert.deepEqual(
+    [status.quorum?.leaderId, status.brokers.map(({ state }) => state)],
+    [leaderId, ["fenced", "alive", "alive"]],
+  );
   const { findings } = await staged.withClient((client) =>
     checkCluster.run(client, { report: false, records: false })
   );

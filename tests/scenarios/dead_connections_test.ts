@@ -85,9 +85,11 @@ for (const [name, request] of Object.entries(REPEATABLE)) {
 
 for (const cutFrom of ["client", "leader"]) {
   Deno.test(`a consumer reads from the follower in its rack, until that is cut off from the ${cutFrom}`, async () => {
-    const staged = new StagedCluster([BOTH, ["broker"]], {
-      "replica.selector.class": "org.apache.kafka.common.replica.RackAwareReplicaSelector",
-    }, { hasRacks: true });
+    const staged = new StagedCluster(
+      [BOTH, ["broker"]],
+      { "replica.selector.class": "org.apache.kafka.common.replica.RackAwareReplicaSelector" },
+      { hasRacks: true },
+    );
     await staged.start(1, 2);
     await staged.createTopic("t", [1, 2]);
     const write = () => staged.write("t", [{ value: "x".repeat(50_000) }]);

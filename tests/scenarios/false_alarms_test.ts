@@ -100,10 +100,10 @@ Deno.test("the timeout error of a validateOnly request does not claim that the c
   const { id } = staged.cluster.activeController!.plan;
   for (const other of [1, 2, 3]) if (other !== id) staged.pause(other, 1000);
   for (
-    const [validateOnly, expected] of [[false, /may still be committed/], [
-      true,
-      /nothing was changed/,
-    ]] as const
+    const [validateOnly, expected] of [
+      [false, /may still be committed/],
+      [true, /nothing was changed/],
+    ] as const
   ) {
     const topic = {
       name: `t-${validateOnly}`,

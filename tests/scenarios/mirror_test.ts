@@ -55,10 +55,10 @@ mirrorTest(
     const { topics, problems } = await lab.status();
     assert.deepEqual(topics.map((one) => [one.name, one.partitionCount]), [["orders", 3], ["orders-eu", 1]]);
     assert.match(problems.join(), /"orders-local": not mirrored, because this cluster already has/);
-    assert.deepEqual([await valueOf("retention.ms"), await valueOf("max.message.bytes")], [
-      "86400000",
-      "5000000",
-    ]);
+    assert.deepEqual(
+      [await valueOf("retention.ms"), await valueOf("max.message.bytes")],
+      ["86400000", "5000000"],
+    );
     assert.deepEqual(lab.warnings.filter((text) => text.includes("mirror")), []);
   },
 );

@@ -75,9 +75,11 @@ async function raiseEpoch(staged: StagedCluster, times: number): Promise<void> {
 
 /** Brokers 2 and 3 have a topic whose leader epoch goes back. Broker 2 alone has the last records before that. */
 async function withUncommittedTail(history: History): Promise<StagedCluster> {
-  const staged = new StagedCluster([BOTH, ["broker"], ["broker"]], { "replica.fetch.max.bytes": 1 }, {
-    lines: 1e6,
-  });
+  const staged = new StagedCluster(
+    [BOTH, ["broker"], ["broker"]],
+    { "replica.fetch.max.bytes": 1 },
+    { lines: 1e6 },
+  );
   await staged.start();
   await staged.createTopic("t", [2, 3], { "min.insync.replicas": "2" });
   await staged.write("t", [{ key: "a", value: "1" }]);

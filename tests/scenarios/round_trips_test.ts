@@ -94,9 +94,12 @@ Deno.test("each command and operation takes as many round trips for 40 topics, g
   const exempt = Object.values(EXEMPT).flat();
   const covers = (entry: string, name: string) => `${name} `.startsWith(`${entry} `);
   const left = all.filter((name) => !counted.has(name));
-  assert.deepEqual({
-    grown,
-    uncounted: left.filter((name) => !exempt.some((entry) => covers(entry, name))),
-    needlesslyExempt: exempt.filter((entry) => !left.some((name) => covers(entry, name))),
-  }, { grown: [], uncounted: [], needlesslyExempt: [] });
+  assert.deepEqual(
+    {
+      grown,
+      uncounted: left.filter((name) => !exempt.some((entry) => covers(entry, name))),
+      needlesslyExempt: exempt.filter((entry) => !left.some((name) => covers(entry, name))),
+    },
+    { grown: [], uncounted: [], needlesslyExempt: [] },
+  );
 });

@@ -335,14 +335,10 @@ Deno.test("a worker and a consumer resume after a broker outage, during which he
   kafka.send("jobs", { value: 0 }).catch(() => {});
   await wait(61_000);
   const { ok, stalled } = kafka.health();
-  assert.deepEqual([ok, ...stalled.map(({ part, error }) => error === undefined ? part : `failed ${part}`)], [
-    false,
-    "send",
-    "consumer",
-    "consumer",
-    "worker",
-    "failed consumer",
-  ]);
+  assert.deepEqual(
+    [ok, ...stalled.map(({ part, error }) => error === undefined ? part : `failed ${part}`)],
+    [false, "send", "consumer", "consumer", "worker", "failed consumer"],
+  );
   assert(events.some(({ type }) => type === "connection.lost"));
   for (const broker of brokers) broker.start();
   await small.reach(() => small.cluster.areUp);

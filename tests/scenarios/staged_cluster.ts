@@ -291,12 +291,15 @@ export class StagedCluster {
       const partitions = [{ partition: 0, fetchOffset: offset, partitionMaxBytes: 1 }];
       const request = { maxWaitMs: 0, minBytes: 0, isolationLevel, topics: [{ topic, topicId, partitions }] };
       const data = (await this.send(localId, fetch, request)).responses[0]!.partitions[0]!;
-      const fetched = new FetchedRecords({ topic, partition: 0 }, {
-        records: data.records ?? new Uint8Array(0),
-        fromOffset: offset,
-        highWatermark: data.highWatermark,
-        abortedTransactions: data.abortedTransactions ?? [],
-      });
+      const fetched = new FetchedRecords(
+        { topic, partition: 0 },
+        {
+          records: data.records ?? new Uint8Array(0),
+          fromOffset: offset,
+          highWatermark: data.highWatermark,
+          abortedTransactions: data.abortedTransactions ?? [],
+        },
+      );
       fetched.forEach((
         { offset, key, value },
       ) => (served.set(offset, `${textOf(key)}=${textOf(value)}`), true));

@@ -556,9 +556,12 @@ test(
 );
 
 for (
-  const [rowsMs, joined, warnings] of [[1, 0, [
-    'the join of "a" with "b" has dropped 90 of 90 records, because it found no row for them',
-  ]], [-1, 90, []]] as const
+  const [rowsMs, joined, warnings] of [
+    [1, 0, [
+      'the join of "a" with "b" has dropped 90 of 90 records, because it found no row for them',
+    ]],
+    [-1, 90, []],
+  ] as const
 ) {
   test(
     `a stream-table join warns only if it drops its whole backlog: table rows are ${rowsMs} ms newer than the records`,

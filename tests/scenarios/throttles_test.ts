@@ -102,11 +102,14 @@ Deno.test("log.cleaner.io.max.bytes.per.second limits the rate of compaction", a
 });
 
 Deno.test("the upload and download rate limits of tiered storage are enforced", async () => {
-  const staged = await filled({
-    ...STORE,
-    "remote.log.manager.copy.max.bytes.per.second": RATE,
-    "remote.log.manager.fetch.max.bytes.per.second": RATE,
-  }, { configs: SMALL_SEGMENTS });
+  const staged = await filled(
+    {
+      ...STORE,
+      "remote.log.manager.copy.max.bytes.per.second": RATE,
+      "remote.log.manager.fetch.max.bytes.per.second": RATE,
+    },
+    { configs: SMALL_SEGMENTS },
+  );
   const { log } = staged.replica(1, "t")!;
   await setTopicConfig(staged, "remote.storage.enable", "true");
   await assertThrottled(staged, () => staged.reach(() => log.copiedTo >= log.active.baseOffset));

@@ -19,12 +19,11 @@ const MEASURED_SECONDS = 30;
 const QUIET_MS = 12_000;
 const START_TIMEOUT_MS = 300_000;
 
-const { values, positionals } = taskArguments(import.meta, {
-  "brokers": TEXT,
-  "partitions": TEXT,
-  "records": TEXT,
-  "settle-seconds": TEXT,
-}, { maxPositionals: Infinity });
+const { values, positionals } = taskArguments(
+  import.meta,
+  { "brokers": TEXT, "partitions": TEXT, "records": TEXT, "settle-seconds": TEXT },
+  { maxPositionals: Infinity },
+);
 if (positionals.length === 0) refuse("expected the path of an executable");
 const count = countArgument("brokers", values.brokers, 16);
 const partitions = countArgument("partitions", values.partitions, 480);

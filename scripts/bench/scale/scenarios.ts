@@ -58,10 +58,11 @@ export function mirrorScenarios({ program, bootstrap, topics }: CompanyCluster):
 }
 
 export function groupScenarios({ cluster, topics, size, bootstrap }: CompanyCluster): Workload[] {
-  const kinds = [["pattern", "KIP-848 group with a pattern"], ["names", "KIP-848 group with names"], [
-    "share",
-    "share group",
-  ]] as const;
+  const kinds = [
+    ["pattern", "KIP-848 group with a pattern"],
+    ["names", "KIP-848 group with names"],
+    ["share", "share group"],
+  ] as const;
   const ofHeartbeats = kinds.flatMap(([kind, name]) => {
     const formed = lazily(async () => {
       const group = new HeartbeatGroup(cluster, { kind, topics });

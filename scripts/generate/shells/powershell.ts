@@ -87,8 +87,8 @@ ${Array.from(lists.keys(), (list) => `        '${list}'`).join("\n")}
                 if ($name -cmatch '^(--[^=]+)=(.*)' -or $name -cmatch '^(-b)(.+)') { $name, $value = $Matches[1], $Matches[2] }
                 if ("$name $value" -clike '--config *=*' -or ($name -ceq '--registry' -and $of -ne 'schema')) { continue }
                 if ($name -cin ${
-    CONNECTION_OPTIONS.map((name) => `'${name}'`).join(", ")
-  }) { $name, "$value".Trim('"', "'") }
+                  CONNECTION_OPTIONS.map((name) => `'${name}'`).join(", ")
+                }) { $name, "$value".Trim('"', "'") }
             })
             $verb = if ($of -eq 'mirror') { 'status' } else { 'list' }
             $words = $null | & $program $of $verb --timeout 500ms @cluster 2>$null |

@@ -14,12 +14,12 @@ import {
 } from "./tree.ts";
 
 export function zshScript(tree: WordTree): string {
-  const groups = groupsOf(tree).map((group) =>
-    `  if ((CURRENT == 3)) && [[ $words[2] == ${group.name} ]]; then
+  const groups = groupsOf(tree).map((
+    group,
+  ) => `  if ((CURRENT == 3)) && [[ $words[2] == ${group.name} ]]; then
 ${commandList(group)}
     return
-  fi`
-  );
+  fi`);
   const configs = Object.entries(CONFIG_LISTS).map(([of, all]) =>
     `_sluice_${of}_configs() { compadd -S '' ${all.join(" ")} }`
   );

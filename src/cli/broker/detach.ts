@@ -18,9 +18,11 @@ export async function startDetached(context: CliContext): Promise<number> {
   const directory = process.makeTemporaryDirectory("sluice-log-");
   const logFile = `${directory}/sluice.log`;
   const interrupts = listenForInterrupts(context);
-  const child = process.startAgain(process.args.filter((word) => word !== "--detach"), {}, {
-    outputFile: logFile,
-  });
+  const child = process.startAgain(
+    process.args.filter((word) => word !== "--detach"),
+    {},
+    { outputFile: logFile },
+  );
   let exitCode = null as number | null;
   const ended = child.ended.then((code) => exitCode = code);
   const readLog = async () => decodeUncached(await readAll(logFile, context, Infinity)).split(/(?<=\n)/);

@@ -18,10 +18,10 @@ export const resetCommand = commandOf(resetCluster, {
   },
   description:
     message`Deletes all topics, groups, schemas, transactions and fault rules, even if clients are still running. It works only on a test broker, such as "sluice broker --ephemeral". Users, ACLs, quotas and the configs of brokers and groups stay.`,
-  examples: [["sluice cluster reset --yes", "Start the next test with an empty cluster"], [
-    "sluice cluster reset --keep-topics --yes",
-    "Empty the topics of an application that keeps running",
-  ]],
+  examples: [
+    ["sluice cluster reset --yes", "Start the next test with an empty cluster"],
+    ["sluice cluster reset --keep-topics --yes", "Empty the topics of an application that keeps running"],
+  ],
   input: ({ keepTopics }) => ({ keepTopics }),
   confirm: (changes, { values }) => values.yes ? null : `reset the cluster${summaryOf(changes)}`,
   show: (_, context) =>

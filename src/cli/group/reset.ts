@@ -68,24 +68,28 @@ export const resetCommand = defineCommand({
     const { name: group, to, share, force } = options;
     const target = to.at === "shift" ? { shift: to.by } : { to };
     const topics = options.allTopics ? undefined : options.topics;
-    await runChange(resetGroup, { group, topics, share, force, ...target }, {
-      options,
-      context,
-      showsDryRun: true,
-      saysEffects: true,
-      async show({ moves, warnings }) {
-        // A dry run has printed them as the caveats of its plan.
-        if (!options.dryRun) await warn(context, warnings);
-        await printResult(context, moves, {
-          TOPIC: "topic",
-          PARTITION: "partition",
-          BEFORE: "before",
-          AFTER: "after",
-          LAG: (one) => one.endOffset - one.after,
-          CHANGE: changeOf,
-        });
+    await runChange(
+      resetGroup,
+      { group, topics, share, force, ...target },
+      {
+        options,
+        context,
+        showsDryRun: true,
+        saysEffects: true,
+        async show({ moves, warnings }) {
+          // A dry run has printed them as the caveats of its plan.
+          if (!options.dryRun) await warn(context, warnings);
+          await printResult(context, moves, {
+            TOPIC: "topic",
+            PARTITION: "partition",
+            BEFORE: "before",
+            AFTER: "after",
+            LAG: (one) => one.endOffset - one.after,
+            CHANGE: changeOf,
+          });
+        },
       },
-    });
+    );
     if (options.dryRun) await say(context, "dry run: the reset was not applied\n");
   },
 });

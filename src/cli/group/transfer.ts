@@ -62,12 +62,11 @@ export const importCommand = defineCommand({
       parse: parsePosition,
     });
     const show = () => sayOnTerminal(context, `${positions.length} positions`);
-    return await runChange(importOffsets, { offsets: positions, force: options.force }, {
-      options,
-      context,
-      show,
-      saysEffects: true,
-    }).catch(
+    return await runChange(
+      importOffsets,
+      { offsets: positions, force: options.force },
+      { options, context, show, saysEffects: true },
+    ).catch(
       async (error) => {
         // Scripts use a dry run to check a file where there is no cluster.
         if (!options.dryRun || !(error instanceof CommandError) || error.exitCode !== ExitCode.UNREACHABLE) {

@@ -53,10 +53,10 @@ export const statusCommand = defineCommand({
   description:
     message`Shows the state of each mirrored topic, its lag in records and in seconds, the progress, and what is not mirrored. The JSON output also has each partition.`,
   details: statusDetails,
-  examples: [["sluice mirror status", "All mirrors"], [
-    "sluice mirror status production -o json",
-    "With partitions",
-  ]],
+  examples: [
+    ["sluice mirror status", "All mirrors"],
+    ["sluice mirror status production -o json", "With partitions"],
+  ],
   async run(options, context) {
     const { mirrors, isSupported } = options.name === undefined
       ? await readCluster(listMirrors, {}, { options, context })
@@ -89,10 +89,10 @@ export const verifyCommand = defineCommand({
   description:
     message`Reads the committed records of a mirror and of its source, and compares their offsets and checksums. Also compares topics, committed offsets and schemas. Exits with 1 if anything differs, is missing or cannot be compared. Lag is not a difference.`,
   details: verifyDetails,
-  examples: [["sluice mirror verify production", "All topics"], [
-    "sluice mirror verify production orders",
-    "One topic",
-  ]],
+  examples: [
+    ["sluice mirror verify production", "All topics"],
+    ["sluice mirror verify production orders", "One topic"],
+  ],
   async run(options, context) {
     const input = { mirror: options.name, topics: options.topics };
     const { partitions, compared, missing, warnings } = await withCluster(options, context, (cluster) => {

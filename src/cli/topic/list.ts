@@ -54,10 +54,11 @@ export const listCommand = defineCommand({
         ID: "topicId",
       });
     }
-    const { topics, warnings } = await readCluster(listTopics, { internal: options.internal, sizes }, {
-      options,
-      context,
-    });
+    const { topics, warnings } = await readCluster(
+      listTopics,
+      { internal: options.internal, sizes },
+      { options, context },
+    );
     const shown = topics.filter(isWanted).map(({ offline, ...topic }) => ({ ...topic, leaderless: offline }));
     if (sizes) shown.sort((a, b) => b.sizeBytes! - a.sizeBytes!);
     await printResult(context, shown, {

@@ -194,15 +194,19 @@ export class ConsumerMembership implements GroupMembership {
     for (const [topicId, added] of minus(this.#given.byId, owned)) {
       owned.set(topicId, [...owned.get(topicId) ?? [], ...added]);
     }
-    return coordinator.ask(consumerGroupHeartbeat, {
-      groupId,
-      memberId: this.memberId,
-      memberEpoch: this.generationId === NO_GENERATION ? JOIN_EPOCH : this.generationId,
-      instanceId: groupInstanceId,
-      rebalanceTimeoutMs,
-      subscribedTopicNames: this.#topics(),
-      topicPartitions: [...owned].map(([topicId, partitions]) => ({ topicId, partitions })),
-    }, { timeoutMs: 0 });
+    return coordinator.ask(
+      consumerGroupHeartbeat,
+      {
+        groupId,
+        memberId: this.memberId,
+        memberEpoch: this.generationId === NO_GENERATION ? JOIN_EPOCH : this.generationId,
+        instanceId: groupInstanceId,
+        rebalanceTimeoutMs,
+        subscribedTopicNames: this.#topics(),
+        topicPartitions: [...owned].map(([topicId, partitions]) => ({ topicId, partitions })),
+      },
+      { timeoutMs: 0 },
+    );
   }
 
   /**

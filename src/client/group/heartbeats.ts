@@ -47,9 +47,11 @@ export class HeartbeatPauses {
   /** Returns the back-off after a failed heartbeat. */
   afterFailure(error: unknown): number {
     const problem = error instanceof BrokerError ? "refuses the heartbeat; retrying" : "does not respond";
-    this.#warnings.warn(`the group coordinator ${problem}`, { reason: messageOf(error) }, {
-      key: "heartbeat",
-    });
+    this.#warnings.warn(
+      `the group coordinator ${problem}`,
+      { reason: messageOf(error) },
+      { key: "heartbeat" },
+    );
     return retryWaitMs(++this.#failures, FIRST_PAUSE_MS, this.#random);
   }
 

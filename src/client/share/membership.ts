@@ -75,12 +75,11 @@ export class ShareMembership {
   async #beat(): Promise<number | null> {
     const { groupId, topic, onAssignment, onFailure } = this.#options;
     try {
-      const { errorCode, errorMessage, ...response } = await this.#coordinator.ask(shareGroupHeartbeat, {
-        groupId,
-        memberId: this.memberId,
-        memberEpoch: this.#epoch,
-        subscribedTopicNames: [topic],
-      }, { timeoutMs: 0 });
+      const { errorCode, errorMessage, ...response } = await this.#coordinator.ask(
+        shareGroupHeartbeat,
+        { groupId, memberId: this.memberId, memberEpoch: this.#epoch, subscribedTopicNames: [topic] },
+        { timeoutMs: 0 },
+      );
       if (this.#hasLeft) return null;
       // A new group may be lost in a power cut, and an operator may have deleted one whose members had timed out.
       const isGone = errorCode === ErrorCode.GROUP_ID_NOT_FOUND && this.#epoch !== JOIN_EPOCH;

@@ -239,27 +239,31 @@ export class ShareSession {
     const askedMs = this.#nowMs();
     const epoch = this.#nextEpoch();
     const { receivedBytes } = connection;
-    const response = await connection.send(shareFetch, {
-      groupId: this.#options.groupId,
-      memberId: this.#options.memberId,
-      shareSessionEpoch: epoch,
-      maxWaitMs,
-      minBytes: 1,
-      maxBytes: Math.min(MAX_BYTES, this.#size.bytes),
-      maxRecords,
-      batchSize: maxRecords,
-      shareAcquireMode: RECORD_LIMIT_MODE,
-      isSluiceWorker: true,
-      followsLocks: true,
-      wantsStoredEpoch: sent.some(hasListener),
-      topics: shareTopics(onlyIn(wanted, before), sent),
-      forgottenTopicsData: before === wanted
-        ? []
-        : shareTopics(onlyIn(before, wanted)).map(({ topicId, partitions }) => ({
-          topicId,
-          partitions: partitions.map(({ partitionIndex }) => partitionIndex),
-        })),
-    }, { timeoutMs: maxWaitMs + this.#cluster.options.requestTimeoutMs });
+    const response = await connection.send(
+      shareFetch,
+      {
+        groupId: this.#options.groupId,
+        memberId: this.#options.memberId,
+        shareSessionEpoch: epoch,
+        maxWaitMs,
+        minBytes: 1,
+        maxBytes: Math.min(MAX_BYTES, this.#size.bytes),
+        maxRecords,
+        batchSize: maxRecords,
+        shareAcquireMode: RECORD_LIMIT_MODE,
+        isSluiceWorker: true,
+        followsLocks: true,
+        wantsStoredEpoch: sent.some(hasListener),
+        topics: shareTopics(onlyIn(wanted, before), sent),
+        forgottenTopicsData: before === wanted
+          ? []
+          : shareTopics(onlyIn(before, wanted)).map(({ topicId, partitions }) => ({
+            topicId,
+            partitions: partitions.map(({ partitionIndex }) => partitionIndex),
+          })),
+      },
+      { timeoutMs: maxWaitMs + this.#cluster.options.requestTimeoutMs },
+    );
     mustSucceed(`cannot fetch for share group "${this.#options.groupId}"`, response);
     this.#sessionPartitions = wanted;
     this.#failures = 0;

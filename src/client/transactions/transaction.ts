@@ -153,12 +153,12 @@ export class Transaction {
   }
 
   async #addGroup(groupId: string): Promise<void> {
-    const response = await askForTransaction(this.#coordinator, addOffsetsToTxn, {
-      transactionalId: this.id,
-      producerId: this.identity.id,
-      producerEpoch: this.identity.epoch,
-      groupId,
-    }, { version: LAST_VERSION.addOffsets });
+    const response = await askForTransaction(
+      this.#coordinator,
+      addOffsetsToTxn,
+      { transactionalId: this.id, producerId: this.identity.id, producerEpoch: this.identity.epoch, groupId },
+      { version: LAST_VERSION.addOffsets },
+    );
     mustSucceed(`cannot add offsets of group "${groupId}" to transaction "${this.id}"`, response);
   }
 
@@ -182,12 +182,17 @@ export class Transaction {
   async #end(committed: boolean): Promise<void> {
     // An empty transaction does not need to be ended.
     if (this.#entered.size > 0 || this.#groups.size > 0) {
-      const response = await askForTransaction(this.#coordinator, endTxn, {
-        transactionalId: this.id,
-        producerId: this.identity.id,
-        producerEpoch: this.identity.epoch,
-        committed,
-      }, { version: this.protocol === 1 ? LAST_VERSION.end : END_VERSION });
+      const response = await askForTransaction(
+        this.#coordinator,
+        endTxn,
+        {
+          transactionalId: this.id,
+          producerId: this.identity.id,
+          producerEpoch: this.identity.epoch,
+          committed,
+        },
+        { version: this.protocol === 1 ? LAST_VERSION.end : END_VERSION },
+      );
       mustSucceed(`cannot ${committed ? "commit" : "abort"} transaction "${this.id}"`, response);
       if (this.protocol === 2) this.identity = { id: response.producerId, epoch: response.producerEpoch };
       this.#entered.clear();

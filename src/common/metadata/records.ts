@@ -93,10 +93,11 @@ export const partitionRecord = message("PartitionRecord", {
     eligibleLeaderReplicas: arrayOf(int32, "2+", { nullable: "2+", default: null, tag: 1 }),
     lastKnownElr: arrayOf(int32, "2+", { nullable: "2+", default: null, tag: 2 }),
     /** Sluice extension: a leader's log start offset, and the leader epoch at that offset; null for no news. */
-    logStart: struct("0+", {
-      offset: int64("0+"),
-      leaderEpoch: int32("0+"),
-    }, { nullable: "0+", default: null, tag: OWN_TAGS }),
+    logStart: struct(
+      "0+",
+      { offset: int64("0+"), leaderEpoch: int32("0+") },
+      { nullable: "0+", default: null, tag: OWN_TAGS },
+    ),
     /** Sluice extension: the offset below which the reset of a test cluster removes all records; 0 for no news. */
     resetOffset: int64("0+", { tag: OWN_TAGS + 1 }),
   },
@@ -131,10 +132,11 @@ export const partitionChangeRecord = message("PartitionChangeRecord", {
     eligibleLeaderReplicas: arrayOf(int32, "2+", { nullable: "2+", default: null, tag: 6 }),
     lastKnownElr: arrayOf(int32, "2+", { nullable: "2+", default: null, tag: 7 }),
     /** Sluice extension: a leader's log start offset, and the leader epoch at that offset; null for no news. */
-    logStart: struct("0+", {
-      offset: int64("0+"),
-      leaderEpoch: int32("0+"),
-    }, { nullable: "0+", default: null, tag: OWN_TAGS }),
+    logStart: struct(
+      "0+",
+      { offset: int64("0+"), leaderEpoch: int32("0+") },
+      { nullable: "0+", default: null, tag: OWN_TAGS },
+    ),
     /** Sluice extension: the offset below which the reset of a test cluster removes all records; 0 for no news. */
     resetOffset: int64("0+", { tag: OWN_TAGS + 1 }),
   },

@@ -178,13 +178,16 @@ export const topicTraffic = trafficMetrics<Readonly<Traffic>>("topic", {
 });
 /** The label value for the sum of the topics or users without a series. No topic can have this name. */
 export const OTHERS = "(others)";
-export const topicSizeMetrics = labelled<number>(["topic"], [
-  gauge("sluice_topic_size_bytes", {
-    help:
-      `The size of a topic's replicas on this broker's disks. The smallest topics beyond metrics.max.partitions are summed as "${OTHERS}".`,
-    read: (sizeBytes) => sizeBytes,
-  }),
-]);
+export const topicSizeMetrics = labelled<number>(
+  ["topic"],
+  [
+    gauge("sluice_topic_size_bytes", {
+      help:
+        `The size of a topic's replicas on this broker's disks. The smallest topics beyond metrics.max.partitions are summed as "${OTHERS}".`,
+      read: (sizeBytes) => sizeBytes,
+    }),
+  ],
+);
 export const partitionTraffic = trafficMetrics<PartitionSample>("partition", {
   of: "by partition",
   labels: ["topic", "partition"],
@@ -217,88 +220,100 @@ export const nodeMetrics: Metrics<NodeSample> = [
   }),
 ];
 
-export const machineMetrics = labelled<{ readonly isUp: boolean }>(["node_id", "core"], [
-  gauge("sluice_machine_broker_up", {
-    help: "Whether a broker of this machine has delivered its metrics for this scrape. Only with --cores.",
-    read: (one) => one.isUp,
-  }),
-]);
+export const machineMetrics = labelled<{ readonly isUp: boolean }>(
+  ["node_id", "core"],
+  [
+    gauge("sluice_machine_broker_up", {
+      help: "Whether a broker of this machine has delivered its metrics for this scrape. Only with --cores.",
+      read: (one) => one.isUp,
+    }),
+  ],
+);
 
-export const requestMetrics = labelled<ApiSample>(["api"], [
-  counter("sluice_requests_total", {
-    help: "Requests received.",
-    read: (one) => one.requests,
-    jmx: "kafka.network:type=RequestMetrics,name=RequestsPerSec,request=*",
-  }),
-  counter("sluice_request_errors_total", {
-    help: "Errors in responses, by error code.",
-    read: ({ name, errors }) => Array.from(errors, ([error, count]) => [[name, error], count]),
-    labels: ["api", "error"],
-    jmx: "kafka.network:type=RequestMetrics,name=ErrorsPerSec,request=*,error=*",
-  }),
-  counter("sluice_request_bytes_total", {
-    help: "Bytes of requests.",
-    read: (one) => one.requestBytes,
-    jmx: "kafka.network:type=RequestMetrics,name=RequestBytes,request=*",
-  }),
-  counter("sluice_response_bytes_total", {
-    help: "Bytes of responses.",
-    read: (one) => one.responseBytes,
-  }),
-  histogram("sluice_request_duration_seconds", {
-    help: "Time from the last byte of a request to the last byte of its response.",
-    read: (one) => one.total,
-    jmx: "kafka.network:type=RequestMetrics,name=TotalTimeMs,request=*",
-  }),
-  histogram("sluice_request_phase_duration_seconds", {
-    help: "Request time by phase: queue, local, remote, response_queue, send.",
-    read: ({ name, phases }) => PHASES.map((phase) => [[name, phase], phases[phase]]),
-    labels: ["api", "phase"],
-    jmx:
-      "kafka.network:type=RequestMetrics,name={RequestQueue,Local,Remote,ResponseQueue,ResponseSend}TimeMs,request=*",
-  }),
-]);
+export const requestMetrics = labelled<ApiSample>(
+  ["api"],
+  [
+    counter("sluice_requests_total", {
+      help: "Requests received.",
+      read: (one) => one.requests,
+      jmx: "kafka.network:type=RequestMetrics,name=RequestsPerSec,request=*",
+    }),
+    counter("sluice_request_errors_total", {
+      help: "Errors in responses, by error code.",
+      read: ({ name, errors }) => Array.from(errors, ([error, count]) => [[name, error], count]),
+      labels: ["api", "error"],
+      jmx: "kafka.network:type=RequestMetrics,name=ErrorsPerSec,request=*,error=*",
+    }),
+    counter("sluice_request_bytes_total", {
+      help: "Bytes of requests.",
+      read: (one) => one.requestBytes,
+      jmx: "kafka.network:type=RequestMetrics,name=RequestBytes,request=*",
+    }),
+    counter("sluice_response_bytes_total", {
+      help: "Bytes of responses.",
+      read: (one) => one.responseBytes,
+    }),
+    histogram("sluice_request_duration_seconds", {
+      help: "Time from the last byte of a request to the last byte of its response.",
+      read: (one) => one.total,
+      jmx: "kafka.network:type=RequestMetrics,name=TotalTimeMs,request=*",
+    }),
+    histogram("sluice_request_phase_duration_seconds", {
+      help: "Request time by phase: queue, local, remote, response_queue, send.",
+      read: ({ name, phases }) => PHASES.map((phase) => [[name, phase], phases[phase]]),
+      labels: ["api", "phase"],
+      jmx:
+        "kafka.network:type=RequestMetrics,name={RequestQueue,Local,Remote,ResponseQueue,ResponseSend}TimeMs,request=*",
+    }),
+  ],
+);
 
-export const throttleMetrics = labelled<ThrottleSample>(["quota"], [
-  counter("sluice_throttled_transfers_total", {
-    help: "Transfers that were throttled by a quota.",
-    read: (one) => one.heldBack,
-    jmx: "kafka.network:type=RequestMetrics,name=ThrottleTimeMs,request=*",
-  }),
-  counter("sluice_throttled_bytes_total", {
-    help: "Bytes that counted against a quota. Unlike in Kafka, replicas that are in sync do not count.",
-    read: (one) => one.bytes,
-    jmx: "kafka.server:type={Leader,Follower}Replication byte-rate",
-  }),
-]);
+export const throttleMetrics = labelled<ThrottleSample>(
+  ["quota"],
+  [
+    counter("sluice_throttled_transfers_total", {
+      help: "Transfers that were throttled by a quota.",
+      read: (one) => one.heldBack,
+      jmx: "kafka.network:type=RequestMetrics,name=ThrottleTimeMs,request=*",
+    }),
+    counter("sluice_throttled_bytes_total", {
+      help: "Bytes that counted against a quota. Unlike in Kafka, replicas that are in sync do not count.",
+      read: (one) => one.bytes,
+      jmx: "kafka.server:type={Leader,Follower}Replication byte-rate",
+    }),
+  ],
+);
 
-export const userMetrics = labelled<UserSample>(["user"], [
-  counter("sluice_user_requests_total", {
-    help:
-      `Kafka requests of a user, including those for REST. The users beyond metrics.max.users are summed as "${OTHERS}".`,
-    read: (one) => one.requests,
-  }),
-  counter("sluice_user_bytes_in_total", {
-    help: "Bytes of a user's requests.",
-    read: (one) => one.receivedBytes,
-    jmx: "kafka.server:type=Produce,user=* byte-rate",
-  }),
-  counter("sluice_user_bytes_out_total", {
-    help: "Bytes of the responses to a user.",
-    read: (one) => one.sentBytes,
-    jmx: "kafka.server:type=Fetch,user=* byte-rate",
-  }),
-  gauge("sluice_user_connections", {
-    help: "Open connections of a user.",
-    read: (one) => one.connections,
-  }),
-  counter("sluice_user_throttle_seconds_total", {
-    help:
-      "Delays that quotas have imposed on a user's connections and HTTP requests. Each counts in full when it begins.",
-    read: (one) => one.throttleMs / 1000,
-    jmx: "kafka.server:type={Produce,Fetch,Request},user=* throttle-time",
-  }),
-]);
+export const userMetrics = labelled<UserSample>(
+  ["user"],
+  [
+    counter("sluice_user_requests_total", {
+      help:
+        `Kafka requests of a user, including those for REST. The users beyond metrics.max.users are summed as "${OTHERS}".`,
+      read: (one) => one.requests,
+    }),
+    counter("sluice_user_bytes_in_total", {
+      help: "Bytes of a user's requests.",
+      read: (one) => one.receivedBytes,
+      jmx: "kafka.server:type=Produce,user=* byte-rate",
+    }),
+    counter("sluice_user_bytes_out_total", {
+      help: "Bytes of the responses to a user.",
+      read: (one) => one.sentBytes,
+      jmx: "kafka.server:type=Fetch,user=* byte-rate",
+    }),
+    gauge("sluice_user_connections", {
+      help: "Open connections of a user.",
+      read: (one) => one.connections,
+    }),
+    counter("sluice_user_throttle_seconds_total", {
+      help:
+        "Delays that quotas have imposed on a user's connections and HTTP requests. Each counts in full when it begins.",
+      read: (one) => one.throttleMs / 1000,
+      jmx: "kafka.server:type={Produce,Fetch,Request},user=* throttle-time",
+    }),
+  ],
+);
 
 export const connectionMetrics: Metrics<ConnectionSample> = [
   gauge("sluice_connections", {
@@ -331,46 +346,49 @@ export const connectionMetrics: Metrics<ConnectionSample> = [
   }),
 ];
 
-export const storageMetrics = labelled<DiskSample>(["directory"], [
-  gauge("sluice_log_directory_size_bytes", {
-    help: "The size of the logs in a directory.",
-    read: (one) => one.logBytes,
-  }),
-  gauge("sluice_disk_size_bytes", {
-    help: "The size of the disk of a log directory.",
-    read: (one) => one.totalBytes > 0 ? one.totalBytes : null,
-  }),
-  gauge("sluice_disk_free_bytes", {
-    help: "The free space on the disk of a log directory.",
-    read: (one) => one.totalBytes > 0 ? one.freeBytes : null,
-  }),
-  gauge("sluice_disk_used_bytes", {
-    help: "The used space on the disk of a log directory.",
-    read: (one) => one.totalBytes > 0 ? one.totalBytes - one.freeBytes : null,
-  }),
-  gauge("sluice_disk_backlog_bytes", {
-    help: "The records that wait to be written to the disk of a log directory.",
-    read: (one) => one.backlogBytes,
-  }),
-  gauge("sluice_disk_saturated", {
-    help: "Whether producers or followers had to wait for the disk in the last 30 seconds.",
-    read: (one) => one.isSaturated,
-  }),
-  gauge("sluice_log_directory_full", {
-    help: "Whether producers are rejected because the disk is nearly full.",
-    read: (one) => one.isFull,
-  }),
-  gauge("sluice_log_directory_offline", {
-    help: "Whether a log directory failed.",
-    read: (one) => !one.isOnline,
-    jmx: "kafka.log:type=LogManager,name=LogDirectoryOffline,logDirectory=*",
-  }),
-  gauge("sluice_log_directory_unchecked_logs", {
-    help: "Logs that are unavailable because they are not yet checked after an unclean shutdown.",
-    read: (one) => one.uncheckedLogs,
-    jmx: "kafka.log:type=LogManager,name=remainingLogsToRecover,dir=*",
-  }),
-]);
+export const storageMetrics = labelled<DiskSample>(
+  ["directory"],
+  [
+    gauge("sluice_log_directory_size_bytes", {
+      help: "The size of the logs in a directory.",
+      read: (one) => one.logBytes,
+    }),
+    gauge("sluice_disk_size_bytes", {
+      help: "The size of the disk of a log directory.",
+      read: (one) => one.totalBytes > 0 ? one.totalBytes : null,
+    }),
+    gauge("sluice_disk_free_bytes", {
+      help: "The free space on the disk of a log directory.",
+      read: (one) => one.totalBytes > 0 ? one.freeBytes : null,
+    }),
+    gauge("sluice_disk_used_bytes", {
+      help: "The used space on the disk of a log directory.",
+      read: (one) => one.totalBytes > 0 ? one.totalBytes - one.freeBytes : null,
+    }),
+    gauge("sluice_disk_backlog_bytes", {
+      help: "The records that wait to be written to the disk of a log directory.",
+      read: (one) => one.backlogBytes,
+    }),
+    gauge("sluice_disk_saturated", {
+      help: "Whether producers or followers had to wait for the disk in the last 30 seconds.",
+      read: (one) => one.isSaturated,
+    }),
+    gauge("sluice_log_directory_full", {
+      help: "Whether producers are rejected because the disk is nearly full.",
+      read: (one) => one.isFull,
+    }),
+    gauge("sluice_log_directory_offline", {
+      help: "Whether a log directory failed.",
+      read: (one) => !one.isOnline,
+      jmx: "kafka.log:type=LogManager,name=LogDirectoryOffline,logDirectory=*",
+    }),
+    gauge("sluice_log_directory_unchecked_logs", {
+      help: "Logs that are unavailable because they are not yet checked after an unclean shutdown.",
+      read: (one) => one.uncheckedLogs,
+      jmx: "kafka.log:type=LogManager,name=remainingLogsToRecover,dir=*",
+    }),
+  ],
+);
 
 export const clientLabels = ["client_id", "client_instance_id", "group", "name", "attributes"];
 
@@ -386,21 +404,24 @@ export const clientMetrics = labelled<ClientSeries>(clientLabels, [
   }),
 ]);
 
-export const groupPartitionMetrics = labelled<GroupPartitionSample>(["group", "topic", "partition"], [
-  gauge("sluice_group_committed_offset", {
-    help: "The committed offset of a group.",
-    read: (one) => ifKnown(one.committedOffset),
-  }),
-  gauge("sluice_group_partition_lag_records", {
-    help: "The lag of a group in a partition, in records.",
-    read: (one) => ifKnown(one.lag),
-    jmx: "kafka.consumer:type=consumer-fetch-manager-metrics,client-id=* records-lag (of the consumer)",
-  }),
-  gauge("sluice_group_partition_lag_seconds", {
-    help: "Age of the oldest record in a partition that a group has not consumed.",
-    read: (one) => ifKnown(one.lagSeconds),
-  }),
-]);
+export const groupPartitionMetrics = labelled<GroupPartitionSample>(
+  ["group", "topic", "partition"],
+  [
+    gauge("sluice_group_committed_offset", {
+      help: "The committed offset of a group.",
+      read: (one) => ifKnown(one.committedOffset),
+    }),
+    gauge("sluice_group_partition_lag_records", {
+      help: "The lag of a group in a partition, in records.",
+      read: (one) => ifKnown(one.lag),
+      jmx: "kafka.consumer:type=consumer-fetch-manager-metrics,client-id=* records-lag (of the consumer)",
+    }),
+    gauge("sluice_group_partition_lag_seconds", {
+      help: "Age of the oldest record in a partition that a group has not consumed.",
+      read: (one) => ifKnown(one.lagSeconds),
+    }),
+  ],
+);
 
 export const quorumMetrics: Metrics<QuorumSample> = [
   gauge("sluice_quorum_state", {

@@ -108,11 +108,11 @@ export class AutoTopics {
       const response = await ask(request);
       for (const { name, errorCode, numPartitions } of response.topics) {
         if (errorCode !== ErrorCode.NONE) continue;
-        this.#events.info("created a topic automatically", {
-          topic: name,
-          partitions: numPartitions > 0 ? numPartitions : undefined,
-          ...cause,
-        }, { subject: name });
+        this.#events.info(
+          "created a topic automatically",
+          { topic: name, partitions: numPartitions > 0 ? numPartitions : undefined, ...cause },
+          { subject: name },
+        );
       }
       return response;
     };

@@ -57,9 +57,11 @@ export class LogReports {
     }
     if (event.kind === "expired") {
       const { topic = event.log, partition } = parsePartitionDirectoryName(event.log) ?? {};
-      return this.#deletions.info("retention deleted records", { topic, partition, reason: event.message }, {
-        subject: topic,
-      });
+      return this.#deletions.info(
+        "retention deleted records",
+        { topic, partition, reason: event.message },
+        { subject: topic },
+      );
     }
     if (event.kind === "limited") return this.#logger.info("a log exceeded its share of the disk", fields);
     if (event.kind === "shortened") {

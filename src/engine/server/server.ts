@@ -223,10 +223,10 @@ export class Server {
       clock,
       timers,
       refusals,
-      repeatedRefusals: new WarningLimiter({ clock, logger: limited }, {
-        repeatMs: 10_000,
-        countField: "timesBefore",
-      }),
+      repeatedRefusals: new WarningLimiter(
+        { clock, logger: limited },
+        { repeatMs: 10_000, countField: "timesBefore" },
+      ),
       logger,
       requestLog: this.#requestLog,
       stats: this.stats,
@@ -589,11 +589,11 @@ class OpenConnectionsLog {
       const hasDoubled = same.length >= 2 * logged;
       this.#logged.set(key, hasDoubled ? same.length : logged);
       if (!hasDoubled) continue;
-      this.#events.info("a client has many open connections", {
-        ...clientFieldsOf(same[0]!),
-        connections: same.length,
-        reason: MANY_CONNECTIONS_ADVICE,
-      }, { subject: key });
+      this.#events.info(
+        "a client has many open connections",
+        { ...clientFieldsOf(same[0]!), connections: same.length, reason: MANY_CONNECTIONS_ADVICE },
+        { subject: key },
+      );
     }
   }
 }

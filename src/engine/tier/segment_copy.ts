@@ -96,22 +96,25 @@ export async function copyNextSegment(log: PartitionLog, parts: CopierParts): Pr
       if (!isLocalError(error) || parts.doubt() === null || !await isWanted()) throw error;
       return await put(key, content);
     });
-  return await copySegment({ put }, {
-    log,
-    segment,
-    platform: parts.platform,
-    brokerId,
-    partition,
-    isEncoded: parts.isEncoding,
-    newId: (lastCrc) => stored.newId(lastCrc),
-    onBatchesStored: () => untilMs = clock.monotonicMs() + parts.times.copyMs,
-    isWanted,
-    // Removes the objects of an abandoned upload. If this node may not remove objects right now, they stay until a
-    // later cleanup.
-    remove: async (key, reason) => {
-      if (permissions.mayRemove(key)) await removeSegments(parts, [key], reason);
+  return await copySegment(
+    { put },
+    {
+      log,
+      segment,
+      platform: parts.platform,
+      brokerId,
+      partition,
+      isEncoded: parts.isEncoding,
+      newId: (lastCrc) => stored.newId(lastCrc),
+      onBatchesStored: () => untilMs = clock.monotonicMs() + parts.times.copyMs,
+      isWanted,
+      // Removes the objects of an abandoned upload. If this node may not remove objects right now, they stay until a
+      // later cleanup.
+      remove: async (key, reason) => {
+        if (permissions.mayRemove(key)) await removeSegments(parts, [key], reason);
+      },
     },
-  });
+  );
 }
 
 async function isDue(log: PartitionLog, segment: Segment, { clock }: CopierParts): Promise<boolean> {

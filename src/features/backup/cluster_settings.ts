@@ -128,9 +128,11 @@ async function readClusterConfigs(cluster: Cluster): Promise<SavedClusterConfigs
 async function isMinIsrInherited(cluster: Cluster): Promise<boolean> {
   await cluster.refresh([]);
   const [brokerId = -1] = cluster.brokers.keys();
-  const entries = await describeResource(cluster, { type: ResourceType.BROKER, name: String(brokerId) }, {
-    synonyms: true,
-  });
+  const entries = await describeResource(
+    cluster,
+    { type: ResourceType.BROKER, name: String(brokerId) },
+    { synonyms: true },
+  );
   const entryOf = (config: string) => entries.find(({ name }) => name === config);
   const { source, value, synonyms = [] } = entryOf(MIN_ISR) ?? {};
   if (source !== "cluster") return true;

@@ -109,12 +109,15 @@ class Pruning {
     await this.#remove(removable);
     const removed = new Set(removable.map(({ run }) => run));
     await this.#remove(markers.filter(({ run }) => removed.has(run)));
-    const bytes = await this.#sweep({ reports, objects, chains }, {
-      ended,
-      removed,
-      working: new Set(working.map(({ run }) => run)),
-      mayBeBase: ({ run, timeMs }) => timeMs >= baseMs || run === newest.name.run || !ended.has(run),
-    });
+    const bytes = await this.#sweep(
+      { reports, objects, chains },
+      {
+        ended,
+        removed,
+        working: new Set(working.map(({ run }) => run)),
+        mayBeBase: ({ run, timeMs }) => timeMs >= baseMs || run === newest.name.run || !ended.has(run),
+      },
+    );
     return { points: removable.length, bytes, spared, problems: [...this.#problems] };
   }
 

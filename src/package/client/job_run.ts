@@ -147,9 +147,11 @@ function onUnreadable<V, K>(
   runner: JobRunner<V, K>,
 ): Outcome | Deferral | Promise<Outcome | Deferral> {
   if (error instanceof RegistryOutage) {
-    runner.warnings.warn("a worker waits for the schema registry", { reason: error.message }, {
-      key: delivery.topic,
-    });
+    runner.warnings.warn(
+      "a worker waits for the schema registry",
+      { reason: error.message },
+      { key: delivery.topic },
+    );
     return DEFERRED;
   }
   if (!(error instanceof UnreadableError)) throw error;

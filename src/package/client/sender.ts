@@ -173,9 +173,11 @@ export class RecordSender {
       );
     });
     const reminder = timers.after(SILENT_MS, () => {
-      this.#warnings.warn("failed to produce records; retrying", {
-        reason: `topic "${topic}": ${NOT_ARRIVED}`,
-      }, { key: topic });
+      this.#warnings.warn(
+        "failed to produce records; retrying",
+        { reason: `topic "${topic}": ${NOT_ARRIVED}` },
+        { key: topic },
+      );
     });
     const leave = () => {
       if (calls.delete(waiting)) buffer.usedBytes -= bytes;

@@ -102,14 +102,16 @@ export function refuseUnusedArguments(): void {
     windowedBy: 1,
     cogroup: 1,
   });
-  addArgumentChecks(GroupedTable, { count: 1, reduce: 3, aggregate: 4 }, {
-    reduce: [0, 1],
-    aggregate: [1, 2],
-  });
+  addArgumentChecks(
+    GroupedTable,
+    { count: 1, reduce: 3, aggregate: 4 },
+    { reduce: [0, 1], aggregate: [1, 2] },
+  );
   addArgumentChecks(WindowedStream, { count: 1, reduce: 3, aggregate: 3 });
   addArgumentChecks(SessionWindowedStream, { count: 1, reduce: 2, aggregate: 4 });
-  addArgumentChecks(CogroupedStream, { cogroup: 2, aggregate: 2, windowedBy: 1 }, {
-    cogroup: [1],
-    aggregate: [],
-  });
+  addArgumentChecks(
+    CogroupedStream,
+    { cogroup: 2, aggregate: 2, windowedBy: 1 },
+    { cogroup: [1], aggregate: [] },
+  );
 }

@@ -145,11 +145,12 @@ export function aggregateSerdes(
 /** The serdes of a merged stream are those of the first one. */
 export function mergedSerdes(one: Parts, two: Serdes): Serdes {
   const kept = (part: "key" | "value", own: AnySerde, other: AnySerde) =>
-    own === other
-      ? own
-      : readingBack(own, (change) =>
+    own === other ? own : readingBack(
+      own,
+      (change) =>
         `merge continues with the ${part} serde of the first stream, and ${change}; pass { ${part}: "json" } to the ` +
-        "next step that stores or writes the records");
+        "next step that stores or writes the records",
+    );
   return {
     keySerde: kept("key", one.keySerde, two.keySerde),
     valueSerde: kept("value", one.valueSerde, two.valueSerde),

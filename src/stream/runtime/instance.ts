@@ -240,13 +240,17 @@ export class StreamInstance {
       ? await firstTopicsOf(cluster, topology, this.#options.topology)
       : new Map();
     const keys = new KeyRouting(cluster, topology, { partitioner: this.#options.partitioner });
-    const session = this.#session = await Session.open(this.#clusters, { ...this.#options, topology }, {
-      limits: await this.#readLimits(),
-      ...this.#tallies,
-      keys,
-      firstTopics: this.#firstTopics,
-      onAssigned: () => application.onRunning(),
-    });
+    const session = this.#session = await Session.open(
+      this.#clusters,
+      { ...this.#options, topology },
+      {
+        limits: await this.#readLimits(),
+        ...this.#tallies,
+        keys,
+        firstTopics: this.#firstTopics,
+        onAssigned: () => application.onRunning(),
+      },
+    );
     this.#clusterId ??= cluster.clusterId;
     const upkeep = this.#upkeep = this.#startUpkeep(session, topology, haveTopicsChanged);
     if (this.#isStopped) await session.close();

@@ -122,27 +122,28 @@ export function isSameKey(one: unknown, other: unknown, serde: AnySerde): boolea
  * Creates the step for a table's `groupBy`. The step maps each changed row to a group key and a value. If a row moves
  * to another group, the step emits a removal for the old group key and an addition for the new one.
  */
-export const regrouping = (
-  select: (value: unknown, key: unknown) => readonly [unknown, unknown],
-  keySerde: AnySerde,
-): MakeStep =>
-(task, next) => {
-  const selected = (value: unknown, key: unknown, { isNew = false } = {}) => {
-    const made = value === null ? null : select(value, key);
-    const pair = made === null ? null : checkedPair(made, "groupBy");
-    if (isNew && pair !== null && (pair[0] ?? null) === null) task.warn(NULL_KEY);
-    return pair === null || (pair[0] ?? null) === null || (pair[1] ?? null) === null ? null : pair;
+export const regrouping =
+  (
+    select: (value: unknown, key: unknown) => readonly [unknown, unknown],
+    keySerde: AnySerde,
+  ): MakeStep =>
+  (task, next) => {
+    const selected = (value: unknown, key: unknown, { isNew = false } = {}) => {
+      const made = value === null ? null : select(value, key);
+      const pair = made === null ? null : checkedPair(made, "groupBy");
+      if (isNew && pair !== null && (pair[0] ?? null) === null) task.warn(NULL_KEY);
+      return pair === null || (pair[0] ?? null) === null || (pair[1] ?? null) === null ? null : pair;
+    };
+    return changeStep((key, change, timestamp, headers) => {
+      if (change.isLate) return;
+      const previous = madeBefore(() => selected(change.previous, key));
+      const now = selected(change.next, key, { isNew: true });
+      const emit = (group: unknown, ofGroup: Change<unknown>) =>
+        next(group, ofGroup, timestamp, headersOfNewKey(headers, key, group));
+      if (previous !== null && now !== null && isSameKey(previous[0], now[0], keySerde)) {
+        return emit(now[0], { next: now[1], previous: previous[1] });
+      }
+      if (previous !== null) emit(previous[0], { next: null, previous: previous[1] });
+      if (now !== null) emit(now[0], { next: now[1], previous: null });
+    });
   };
-  return changeStep((key, change, timestamp, headers) => {
-    if (change.isLate) return;
-    const previous = madeBefore(() => selected(change.previous, key));
-    const now = selected(change.next, key, { isNew: true });
-    const emit = (group: unknown, ofGroup: Change<unknown>) =>
-      next(group, ofGroup, timestamp, headersOfNewKey(headers, key, group));
-    if (previous !== null && now !== null && isSameKey(previous[0], now[0], keySerde)) {
-      return emit(now[0], { next: now[1], previous: previous[1] });
-    }
-    if (previous !== null) emit(previous[0], { next: null, previous: previous[1] });
-    if (now !== null) emit(now[0], { next: now[1], previous: null });
-  });
-};

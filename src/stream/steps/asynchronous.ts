@@ -54,64 +54,65 @@ export const mappingLater = (
   return mappingInOrder(mapper, { concurrency, timeoutMs });
 };
 
-const mappingInOrder = (
-  mapper: (value: unknown, key: unknown) => Promise<readonly [unknown, unknown]>,
-  { concurrency, timeoutMs }: { readonly concurrency: number; readonly timeoutMs: number | null },
-): MakeStep =>
-(task, next) => {
-  const queue = new Deque<Waiting>();
-  /** How many records at the head of the queue have been started. */
-  let startedCount = 0;
+const mappingInOrder =
+  (
+    mapper: (value: unknown, key: unknown) => Promise<readonly [unknown, unknown]>,
+    { concurrency, timeoutMs }: { readonly concurrency: number; readonly timeoutMs: number | null },
+  ): MakeStep =>
+  (task, next) => {
+    const queue = new Deque<Waiting>();
+    /** How many records at the head of the queue have been started. */
+    let startedCount = 0;
 
-  const startMore = () => {
-    while (startedCount < Math.min(concurrency, queue.size)) {
-      const waiting = queue.at(startedCount++)!;
-      const settle = (outcome: Waiting["outcome"]) => {
-        if (waiting.outcome !== null) return;
-        timer?.cancel();
-        task.work.timers.delete(timer!);
-        waiting.outcome = outcome;
-        emitFinished();
-      };
-      const timer = task.limitStep(timeoutMs, (limitMs) => {
-        const limit = limitMs === timeoutMs ? "its timeout" : "3/4 of transaction.timeout.ms";
-        settle({
-          error: new StepTimeout(`an asynchronous step did not finish within ${limitMs} ms (${limit})`),
+    const startMore = () => {
+      while (startedCount < Math.min(concurrency, queue.size)) {
+        const waiting = queue.at(startedCount++)!;
+        const settle = (outcome: Waiting["outcome"]) => {
+          if (waiting.outcome !== null) return;
+          timer?.cancel();
+          task.work.timers.delete(timer!);
+          waiting.outcome = outcome;
+          emitFinished();
+        };
+        const timer = task.limitStep(timeoutMs, (limitMs) => {
+          const limit = limitMs === timeoutMs ? "its timeout" : "3/4 of transaction.timeout.ms";
+          settle({
+            error: new StepTimeout(`an asynchronous step did not finish within ${limitMs} ms (${limit})`),
+          });
         });
-      });
-      if (timer !== undefined) task.work.timers.add(timer);
-      waiting.start().then((pair) => settle({ pair }), (error) => settle({ error }));
-    }
-  };
-  const emitFinished = () => {
-    for (let first = queue.first(); first !== undefined && first.outcome !== null; first = queue.first()) {
-      const { origin, key, timestamp, headers, outcome } = first;
-      queue.takeFirst();
-      startedCount--;
-      task.resume(origin, () => {
-        if ("error" in outcome) throw outcome.error;
-        const { pair } = outcome;
-        next(pair[0] ?? null, pair[1] ?? null, timestamp, headersOfNewKey(headers, key, pair[0]));
-      });
-      task.work.change(-1, queue.size === concurrency - 1 ? -1 : 0);
-    }
-    startMore();
-  };
-
-  return (key, value, timestamp, headers) => {
-    const origin = task.origin();
-    const waiting: Waiting = {
-      origin,
-      key,
-      timestamp,
-      headers: copyOfHeaders(headers),
-      start: async () => checkedPair(await mapper(value, key), "mapAsync"),
-      outcome: null,
+        if (timer !== undefined) task.work.timers.add(timer);
+        waiting.start().then((pair) => settle({ pair }), (error) => settle({ error }));
+      }
     };
-    task.afterwards(() => {
-      queue.pushLast(waiting);
-      task.work.change(1, queue.size === concurrency ? 1 : 0);
+    const emitFinished = () => {
+      for (let first = queue.first(); first !== undefined && first.outcome !== null; first = queue.first()) {
+        const { origin, key, timestamp, headers, outcome } = first;
+        queue.takeFirst();
+        startedCount--;
+        task.resume(origin, () => {
+          if ("error" in outcome) throw outcome.error;
+          const { pair } = outcome;
+          next(pair[0] ?? null, pair[1] ?? null, timestamp, headersOfNewKey(headers, key, pair[0]));
+        });
+        task.work.change(-1, queue.size === concurrency - 1 ? -1 : 0);
+      }
       startMore();
-    });
+    };
+
+    return (key, value, timestamp, headers) => {
+      const origin = task.origin();
+      const waiting: Waiting = {
+        origin,
+        key,
+        timestamp,
+        headers: copyOfHeaders(headers),
+        start: async () => checkedPair(await mapper(value, key), "mapAsync"),
+        outcome: null,
+      };
+      task.afterwards(() => {
+        queue.pushLast(waiting);
+        task.work.change(1, queue.size === concurrency ? 1 : 0);
+        startMore();
+      });
+    };
   };
-};

@@ -195,58 +195,60 @@ class TaskContext {
   }
 }
 
-export const stepOfProcessor = (
-  processor: (context: Context) => (record: ProcessorRecord<unknown, unknown>) => unknown,
-  stores: DeclaredStores,
-  keepsKeys = false,
-): MakeStep =>
-(task, next) => {
-  const forward: Step = (given, value, timestamp, headers) => {
-    const { current, typed } = context;
-    const key = keepsKeys ? current.key : given;
-    const type = typed !== null && isKeptKey(typed.key, key) ? typed.type : null;
-    next(key, value, timestamp, withKeyType(headers, type));
+export const stepOfProcessor =
+  (
+    processor: (context: Context) => (record: ProcessorRecord<unknown, unknown>) => unknown,
+    stores: DeclaredStores,
+    keepsKeys = false,
+  ): MakeStep =>
+  (task, next) => {
+    const forward: Step = (given, value, timestamp, headers) => {
+      const { current, typed } = context;
+      const key = keepsKeys ? current.key : given;
+      const type = typed !== null && isKeptKey(typed.key, key) ? typed.type : null;
+      next(key, value, timestamp, withKeyType(headers, type));
+    };
+    const context: TaskContext = new TaskContext(task, forward, stores);
+    const process = context.call(() => processor(context as unknown as Context));
+    context.isSetUp = true;
+    if (typeof process !== "function") {
+      throw new UsageError(
+        "the function passed to process() did not return a function; it runs once per task and must " +
+          "return the function that handles each record",
+      );
+    }
+    return (key, value, timestamp, headers) => {
+      const record = { key, value, timestamp, headers: copyOfHeaders(headers) };
+      const type = keyTypeIn(headers);
+      context.current = record;
+      context.typed = type && { key, type };
+      context.forwardYielded(context.call(() => process(record)), "a processor");
+    };
   };
-  const context: TaskContext = new TaskContext(task, forward, stores);
-  const process = context.call(() => processor(context as unknown as Context));
-  context.isSetUp = true;
-  if (typeof process !== "function") {
-    throw new UsageError(
-      "the function passed to process() did not return a function; it runs once per task and must " +
-        "return the function that handles each record",
-    );
-  }
-  return (key, value, timestamp, headers) => {
-    const record = { key, value, timestamp, headers: copyOfHeaders(headers) };
-    const type = keyTypeIn(headers);
-    context.current = record;
-    context.typed = type && { key, type };
-    context.forwardYielded(context.call(() => process(record)), "a processor");
-  };
-};
 
 /**
  * Wraps the user's function for `transformValues` in a factory. Each task calls the factory once for the changes of the
  * table, and once for each view that computes its rows.
  */
-export const transforming = (
-  transformer: ValueTransformer<unknown, unknown, unknown, never>,
-  stores: DeclaredStores,
-): Derivation["open"] =>
-(task) => {
-  const refuse = () => {
-    throw new UsageError(
-      "transformValues: forward() is not supported here; return the new value instead, or use process()",
-    );
+export const transforming =
+  (
+    transformer: ValueTransformer<unknown, unknown, unknown, never>,
+    stores: DeclaredStores,
+  ): Derivation["open"] =>
+  (task) => {
+    const refuse = () => {
+      throw new UsageError(
+        "transformValues: forward() is not supported here; return the new value instead, or use process()",
+      );
+    };
+    const context = new TaskContext(task, refuse, stores);
+    const transform = context.call(() => transformer(context as never));
+    context.isSetUp = true;
+    return (value, key, timestamp, headers) => {
+      context.current = { key, timestamp, headers };
+      const record = { key, value, timestamp, headers: copyOfHeaders(headers) };
+      const made = context.call(() => transform(record));
+      refusePromise(made, "the result of transformValues");
+      return made;
+    };
   };
-  const context = new TaskContext(task, refuse, stores);
-  const transform = context.call(() => transformer(context as never));
-  context.isSetUp = true;
-  return (value, key, timestamp, headers) => {
-    context.current = { key, timestamp, headers };
-    const record = { key, value, timestamp, headers: copyOfHeaders(headers) };
-    const made = context.call(() => transform(record));
-    refusePromise(made, "the result of transformValues");
-    return made;
-  };
-};

@@ -20,17 +20,18 @@ export const filtering = (predicate: Code<boolean>, wanted: boolean): MakeStep =
       if (!settled(predicate(value, key), "filterNot")) next(key, value, timestamp, headers);
     };
 
-export const mapping = (mapper: Code<readonly [unknown, unknown]>): MakeStep =>
-(_, next) =>
-(
-  key,
-  value,
-  timestamp,
-  headers,
-) => {
-  const mapped = checkedPair(mapper(value, key), "map");
-  next(mapped[0] ?? null, mapped[1] ?? null, timestamp, headersOfNewKey(headers, key, mapped[0]));
-};
+export const mapping =
+  (mapper: Code<readonly [unknown, unknown]>): MakeStep =>
+  (_, next) =>
+  (
+    key,
+    value,
+    timestamp,
+    headers,
+  ) => {
+    const mapped = checkedPair(mapper(value, key), "map");
+    next(mapped[0] ?? null, mapped[1] ?? null, timestamp, headersOfNewKey(headers, key, mapped[0]));
+  };
 
 export const mappingValues =
   (mapper: Code<unknown>): MakeStep => (_, next) => (key, value, timestamp, headers) =>
@@ -65,21 +66,22 @@ export const peeking = (look: Code<void>): MakeStep => (_, next) => (key, value,
 };
 
 /** Sends a record to the first branch whose predicate accepts it; a null predicate accepts all. */
-export const splitting = (predicates: readonly (Code<boolean> | null)[]): MakeStep =>
-(_, _next, each) =>
-(
-  key,
-  value,
-  timestamp,
-  headers,
-) => {
-  for (let index = 0; index < predicates.length; index++) {
-    const predicate = predicates[index]!;
-    if (predicate === null || settled(predicate(value, key), "branch")) {
-      return each[index]!(key, value, timestamp, headers);
+export const splitting =
+  (predicates: readonly (Code<boolean> | null)[]): MakeStep =>
+  (_, _next, each) =>
+  (
+    key,
+    value,
+    timestamp,
+    headers,
+  ) => {
+    for (let index = 0; index < predicates.length; index++) {
+      const predicate = predicates[index]!;
+      if (predicate === null || settled(predicate(value, key), "branch")) {
+        return each[index]!(key, value, timestamp, headers);
+      }
     }
-  }
-};
+  };
 
 /** A step that passes each record on unchanged. */
 export const passing: MakeStep = (_, next) => next;

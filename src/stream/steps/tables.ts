@@ -98,12 +98,13 @@ export function madeBefore<T>(make: () => T | null): T | null {
 }
 
 /** Wraps `derive` so that it is called only for existing rows. A null value stays null. */
-export const ofRows = (derive: (value: unknown, key: unknown) => unknown): Derivation["open"] =>
-() =>
-(
-  value,
-  key,
-) => value === null ? null : settled(derive(value, key), "mapValues");
+export const ofRows =
+  (derive: (value: unknown, key: unknown) => unknown): Derivation["open"] =>
+  () =>
+  (
+    value,
+    key,
+  ) => value === null ? null : settled(derive(value, key), "mapValues");
 
 /** Converts each change of a table into a change of the derived table. */
 export const deriving =

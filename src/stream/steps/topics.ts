@@ -119,90 +119,91 @@ const placing = (partitioner: Partitioner, value: unknown, key: unknown) => (cou
   );
 };
 
-export const writing = (
-  name: TopicName | ((value: unknown, key: unknown) => string),
-  {
-    keySerde,
-    valueSerde,
-    hasSourceKey = false,
-    hasSourceValue = false,
-    inheritsKeySerde = false,
-    inheritsValueSerde = false,
-    partitionOf,
-    partitioner,
-    isTest,
-  }: WritingOptions,
-): MakeStep =>
-(task) => {
-  const fixed = typeof name === "function" ? null : task.topic(name);
-  const topicFor = typeof name === "function" ? name : null;
-  const topicOf = (value: unknown, key: unknown) => fixed ?? checkedTopic(topicFor!(value, key));
-  const isInternal = typeof name !== "function" && name.repartition !== undefined;
-  // The names of the headers to drop. Each header names the schema of the source record's key or value, or the type of
-  // its value, and becomes wrong when an operator changes that part. An internal topic passes the type on to the sink.
-  const outdated: readonly string[] = [
-    ...hasSourceKey ? [] : [SCHEMA_HEADERS.key],
-    ...hasSourceValue ? [] : [SCHEMA_HEADERS.value],
-    ...hasSourceValue || isInternal ? [] : [TYPE_HEADERS.value],
-  ];
-  const inForm = isInternal ? task.keyFor(fixed!, keySerde) : null;
-  // The producers of a source hash the JSON of a large integer, which differs from its form in an internal topic.
-  const hashesJson = isInternal && isOfJson(keySerde) && task.isJoinedWithSource(fixed!);
-  // Tracks the largest timestamp sent to a repartition topic, so that downstream tasks may advance their stream time
-  // that far. This task's own stream time is not enough for that, because a processor can give a record a later
-  // timestamp.
-  const sent = isInternal ? task.mark("sent") : { ms: Infinity };
-  const isRead = isTest?.() ?? false;
-  const statesType = !isInternal && !hasSourceValue;
-  // A source reads a value with a type header as that type, and JSON alone would not give it back.
-  const followsHeader = statesType && inheritsValueSerde && valueSerde === jsonSerde;
-  const writesWindows = isWindowedSerde(keySerde);
-  const statesKeyType = !isInternal && !hasSourceKey;
-  const write: Step = (given, value, timestamp, headers) => {
-    const key = inForm === null ? given : inForm(given);
-    if (timestamp > sent.ms) sent.ms = timestamp;
-    const topic = topicOf(value, key);
-    const keyType = inheritsKeySerde ? keyTypeIn(headers) : null;
-    const written = writesWindows && key !== null ? typedWindow(key as Windowed<unknown>, keyType) : key;
-    const keyBytes = hasSourceKey
-      ? task.source.key
-      : key === null
-      ? null
-      : keySerde.serialize(written, topic);
-    const valid = headers.length === 0 ? headers : headers.filter(({ key }) => !outdated.includes(key));
-    const kept = statesKeyType
-      ? withKeyType(valid, writesWindows ? null : sinkKeyType(keySerde, key, keyType))
-      : valid;
-    const isTyped = followsHeader && typeof value !== "string" && hasTypeHeader(headers, "value");
-    const serde = isTyped ? plainSerde : valueSerde;
-    const typeHeader = statesType && serde === plainSerde && value !== null
-      ? typeHeaderOf("value", value)
-      : null;
-    task.send(topic, {
-      key: keyBytes,
-      value: hasSourceValue ? task.source.value : value === null ? null : serde.serialize(value, topic),
-      timestamp,
-      headers: typeHeader === null ? kept : [...kept, typeHeader],
-      partition: partitionOf?.(value),
-      partitioner: partitioner && placing(partitioner, value, key),
-      partitionKey: key === null || partitionOf || partitioner
-        ? undefined
-        : keySerde.partitionKey?.(key, topic) ??
-          (hashesJson && !isJson(key) ? jsonSerde.serialize(key, topic) : undefined),
-      exactSerdes: isRead
-        ? { keySerde: exactSerdeOf(keySerde, written), valueSerde: exactSerdeOf(serde, value) }
-        : undefined,
+export const writing =
+  (
+    name: TopicName | ((value: unknown, key: unknown) => string),
+    {
+      keySerde,
+      valueSerde,
+      hasSourceKey = false,
+      hasSourceValue = false,
+      inheritsKeySerde = false,
+      inheritsValueSerde = false,
+      partitionOf,
+      partitioner,
+      isTest,
+    }: WritingOptions,
+  ): MakeStep =>
+  (task) => {
+    const fixed = typeof name === "function" ? null : task.topic(name);
+    const topicFor = typeof name === "function" ? name : null;
+    const topicOf = (value: unknown, key: unknown) => fixed ?? checkedTopic(topicFor!(value, key));
+    const isInternal = typeof name !== "function" && name.repartition !== undefined;
+    // The names of the headers to drop. Each header names the schema of the source record's key or value, or the type of
+    // its value, and becomes wrong when an operator changes that part. An internal topic passes the type on to the sink.
+    const outdated: readonly string[] = [
+      ...hasSourceKey ? [] : [SCHEMA_HEADERS.key],
+      ...hasSourceValue ? [] : [SCHEMA_HEADERS.value],
+      ...hasSourceValue || isInternal ? [] : [TYPE_HEADERS.value],
+    ];
+    const inForm = isInternal ? task.keyFor(fixed!, keySerde) : null;
+    // The producers of a source hash the JSON of a large integer, which differs from its form in an internal topic.
+    const hashesJson = isInternal && isOfJson(keySerde) && task.isJoinedWithSource(fixed!);
+    // Tracks the largest timestamp sent to a repartition topic, so that downstream tasks may advance their stream time
+    // that far. This task's own stream time is not enough for that, because a processor can give a record a later
+    // timestamp.
+    const sent = isInternal ? task.mark("sent") : { ms: Infinity };
+    const isRead = isTest?.() ?? false;
+    const statesType = !isInternal && !hasSourceValue;
+    // A source reads a value with a type header as that type, and JSON alone would not give it back.
+    const followsHeader = statesType && inheritsValueSerde && valueSerde === jsonSerde;
+    const writesWindows = isWindowedSerde(keySerde);
+    const statesKeyType = !isInternal && !hasSourceKey;
+    const write: Step = (given, value, timestamp, headers) => {
+      const key = inForm === null ? given : inForm(given);
+      if (timestamp > sent.ms) sent.ms = timestamp;
+      const topic = topicOf(value, key);
+      const keyType = inheritsKeySerde ? keyTypeIn(headers) : null;
+      const written = writesWindows && key !== null ? typedWindow(key as Windowed<unknown>, keyType) : key;
+      const keyBytes = hasSourceKey
+        ? task.source.key
+        : key === null
+        ? null
+        : keySerde.serialize(written, topic);
+      const valid = headers.length === 0 ? headers : headers.filter(({ key }) => !outdated.includes(key));
+      const kept = statesKeyType
+        ? withKeyType(valid, writesWindows ? null : sinkKeyType(keySerde, key, keyType))
+        : valid;
+      const isTyped = followsHeader && typeof value !== "string" && hasTypeHeader(headers, "value");
+      const serde = isTyped ? plainSerde : valueSerde;
+      const typeHeader = statesType && serde === plainSerde && value !== null
+        ? typeHeaderOf("value", value)
+        : null;
+      task.send(topic, {
+        key: keyBytes,
+        value: hasSourceValue ? task.source.value : value === null ? null : serde.serialize(value, topic),
+        timestamp,
+        headers: typeHeader === null ? kept : [...kept, typeHeader],
+        partition: partitionOf?.(value),
+        partitioner: partitioner && placing(partitioner, value, key),
+        partitionKey: key === null || partitionOf || partitioner
+          ? undefined
+          : keySerde.partitionKey?.(key, topic) ??
+            (hashesJson && !isJson(key) ? jsonSerde.serialize(key, topic) : undefined),
+        exactSerdes: isRead
+          ? { keySerde: exactSerdeOf(keySerde, written), valueSerde: exactSerdeOf(serde, value) }
+          : undefined,
+      });
+    };
+    if (!keySerde.beforeWriting && !valueSerde.beforeWriting) return write;
+    if (fixed !== null && !hasSourceKey) task.preload(() => keySerde.beforeWriting?.(fixed));
+    if (fixed !== null && !hasSourceValue) task.preload(() => valueSerde.beforeWriting?.(fixed));
+    return whenReady(task, write, (key, value) => {
+      const topic = topicOf(value, key);
+      const ofKey = hasSourceKey || key === null ? null : keySerde.beforeWriting?.(topic) ?? null;
+      return ofKey ?? (hasSourceValue || value === null ? null : valueSerde.beforeWriting?.(topic) ?? null);
     });
   };
-  if (!keySerde.beforeWriting && !valueSerde.beforeWriting) return write;
-  if (fixed !== null && !hasSourceKey) task.preload(() => keySerde.beforeWriting?.(fixed));
-  if (fixed !== null && !hasSourceValue) task.preload(() => valueSerde.beforeWriting?.(fixed));
-  return whenReady(task, write, (key, value) => {
-    const topic = topicOf(value, key);
-    const ofKey = hasSourceKey || key === null ? null : keySerde.beforeWriting?.(topic) ?? null;
-    return ofKey ?? (hasSourceValue || value === null ? null : valueSerde.beforeWriting?.(topic) ?? null);
-  });
-};
 
 // Delays the records of a step until something that they need has been loaded, such as their schema.
 

@@ -86,42 +86,43 @@ function openWindows(
 
 // Computes aggregates over time windows of a fixed size.
 
-export const aggregatingWindows = (
-  state: WindowState,
-  { sizeMs, advanceMs, startMs, graceMs, onClose }: TimeWindows,
-  aggregation: Aggregation,
-): MakeStep =>
-(task, next) => {
-  const { rows, observed, close, late } = openWindows(task, state, {
-    spanMs: sizeMs - 1,
-    emitsAfterMs: onClose ? graceMs : null,
-    next,
-  });
-  const added = adderOf(aggregation);
-  return (key, value, recordTimestamp, headers) => {
-    if (key === null) return task.warn(NULL_KEY);
-    observed.see(recordTimestamp);
-    const closedMs = observed.ms - graceMs;
-    // Before any write, because that may expire the windows of a partition that was quiet.
-    if (onClose) close(closedMs);
-    const first = Math.max(0, recordTimestamp - startMs - sizeMs + advanceMs);
-    for (let start = startMs + first - first % advanceMs; start <= recordTimestamp; start += advanceMs) {
-      if (start + sizeMs <= closedMs) {
-        late();
-        continue;
+export const aggregatingWindows =
+  (
+    state: WindowState,
+    { sizeMs, advanceMs, startMs, graceMs, onClose }: TimeWindows,
+    aggregation: Aggregation,
+  ): MakeStep =>
+  (task, next) => {
+    const { rows, observed, close, late } = openWindows(task, state, {
+      spanMs: sizeMs - 1,
+      emitsAfterMs: onClose ? graceMs : null,
+      next,
+    });
+    const added = adderOf(aggregation);
+    return (key, value, recordTimestamp, headers) => {
+      if (key === null) return task.warn(NULL_KEY);
+      observed.see(recordTimestamp);
+      const closedMs = observed.ms - graceMs;
+      // Before any write, because that may expire the windows of a partition that was quiet.
+      if (onClose) close(closedMs);
+      const first = Math.max(0, recordTimestamp - startMs - sizeMs + advanceMs);
+      for (let start = startMs + first - first % advanceMs; start <= recordTimestamp; start += advanceMs) {
+        if (start + sizeMs <= closedMs) {
+          late();
+          continue;
+        }
+        const former = rows.get(key, start);
+        const previous = state.sendsPrevious ? unshared(former?.value ?? null) : null;
+        const timestamp = former === null ? recordTimestamp : Math.max(recordTimestamp, former.timestamp);
+        const isLast = start + advanceMs > recordTimestamp;
+        const aggregate = added(former?.value ?? null, isLast ? value : unshared(value), key);
+        rows.put(key, { time: start, value: aggregate, timestamp, keyType: keyTypeIn(headers) });
+        if (onClose) continue;
+        const change = { next: aggregate, previous };
+        next({ key, start, end: start + sizeMs }, change, timestamp, headers);
       }
-      const former = rows.get(key, start);
-      const previous = state.sendsPrevious ? unshared(former?.value ?? null) : null;
-      const timestamp = former === null ? recordTimestamp : Math.max(recordTimestamp, former.timestamp);
-      const isLast = start + advanceMs > recordTimestamp;
-      const aggregate = added(former?.value ?? null, isLast ? value : unshared(value), key);
-      rows.put(key, { time: start, value: aggregate, timestamp, keyType: keyTypeIn(headers) });
-      if (onClose) continue;
-      const change = { next: aggregate, previous };
-      next({ key, start, end: start + sizeMs }, change, timestamp, headers);
-    }
+    };
   };
-};
 
 // Aggregates over sessions: a record begins a session, extends one, or merges the sessions around it.
 //
@@ -133,58 +134,60 @@ export interface SessionAggregation extends Aggregation {
   readonly merge: (one: any, other: any, key: any) => unknown;
 }
 
-export const aggregatingSessions = (
-  state: WindowState,
-  { gapMs, graceMs, onClose }: SessionWindows,
-  aggregation: SessionAggregation,
-): MakeStep =>
-(task, next) => {
-  const { rows, observed, close, late } = openWindows(task, state, {
-    spanMs: 0,
-    emitsAfterMs: onClose ? graceMs + gapMs : null,
-    next,
-  });
-  const first = aggregation.initial && copiesOf(aggregation.initial);
-  const added = adderOf(aggregation);
-  return (key, value, timestamp, headers) => {
-    if (key === null) return task.warn(NULL_KEY);
-    observed.see(timestamp);
-    const closedMs = observed.ms - graceMs - gapMs;
-    if (onClose) close(closedMs);
-    let start = timestamp;
-    let end = timestamp;
-    let aggregate: unknown = first?.() ?? null;
-    const merged: TimeRow<unknown>[] = [];
-    for (const session of rows.scan(key, timestamp - gapMs, Infinity)) {
-      // Stops here: sessions do not overlap, so all remaining sessions begin even later.
-      if (session.second > timestamp + gapMs) break;
-      merged.push(state.sendsPrevious ? { ...session, value: unshared(session.value) } : session);
-      aggregate = aggregate === null
-        ? session.value
-        : checkedAggregate(aggregation.merge(aggregate, session.value, key));
-      start = Math.min(start, session.second);
-      end = Math.max(end, session.time);
-    }
-    if (end >= closedMs) {
-      // Warns if the record might have belonged to a closed session. That session may be deleted already, so any record
-      // older than the grace period is suspect, unless an open session begins at or before it.
-      const maySplit = timestamp + graceMs < observed.ms && !merged.some(({ second }) => second <= timestamp);
-      if (maySplit || rows.hasExpired(key, timestamp - gapMs, timestamp + gapMs)) task.warn(SPLIT_SESSION);
-      // Removes the old sessions that were merged into the new session. If `start` equals `end`, an old session can
-      // only have the same window as the new one. It is overwritten below, so it need not be removed.
-      for (const session of start === end ? [] : merged) {
-        rows.put(key, { time: session.time, second: session.second, value: null, timestamp });
-        if (onClose) continue;
-        const change = { next: null, previous: state.sendsPrevious ? session.value : null };
-        next({ key, start: session.second, end: session.time }, change, session.time, headers);
+export const aggregatingSessions =
+  (
+    state: WindowState,
+    { gapMs, graceMs, onClose }: SessionWindows,
+    aggregation: SessionAggregation,
+  ): MakeStep =>
+  (task, next) => {
+    const { rows, observed, close, late } = openWindows(task, state, {
+      spanMs: 0,
+      emitsAfterMs: onClose ? graceMs + gapMs : null,
+      next,
+    });
+    const first = aggregation.initial && copiesOf(aggregation.initial);
+    const added = adderOf(aggregation);
+    return (key, value, timestamp, headers) => {
+      if (key === null) return task.warn(NULL_KEY);
+      observed.see(timestamp);
+      const closedMs = observed.ms - graceMs - gapMs;
+      if (onClose) close(closedMs);
+      let start = timestamp;
+      let end = timestamp;
+      let aggregate: unknown = first?.() ?? null;
+      const merged: TimeRow<unknown>[] = [];
+      for (const session of rows.scan(key, timestamp - gapMs, Infinity)) {
+        // Stops here: sessions do not overlap, so all remaining sessions begin even later.
+        if (session.second > timestamp + gapMs) break;
+        merged.push(state.sendsPrevious ? { ...session, value: unshared(session.value) } : session);
+        aggregate = aggregate === null
+          ? session.value
+          : checkedAggregate(aggregation.merge(aggregate, session.value, key));
+        start = Math.min(start, session.second);
+        end = Math.max(end, session.time);
       }
-      aggregate = added(aggregate, value, key);
-      const previous = state.sendsPrevious ? rows.get(key, end, start)?.value ?? null : null;
-      rows.put(key, { time: end, second: start, value: aggregate, timestamp, keyType: keyTypeIn(headers) });
-      if (!onClose) next({ key, start, end }, { next: aggregate, previous }, end, headers);
-    } else late();
+      if (end >= closedMs) {
+        // Warns if the record might have belonged to a closed session. That session may be deleted already, so any record
+        // older than the grace period is suspect, unless an open session begins at or before it.
+        const maySplit = timestamp + graceMs < observed.ms &&
+          !merged.some(({ second }) => second <= timestamp);
+        if (maySplit || rows.hasExpired(key, timestamp - gapMs, timestamp + gapMs)) task.warn(SPLIT_SESSION);
+        // Removes the old sessions that were merged into the new session. If `start` equals `end`, an old session can
+        // only have the same window as the new one. It is overwritten below, so it need not be removed.
+        for (const session of start === end ? [] : merged) {
+          rows.put(key, { time: session.time, second: session.second, value: null, timestamp });
+          if (onClose) continue;
+          const change = { next: null, previous: state.sendsPrevious ? session.value : null };
+          next({ key, start: session.second, end: session.time }, change, session.time, headers);
+        }
+        aggregate = added(aggregate, value, key);
+        const previous = state.sendsPrevious ? rows.get(key, end, start)?.value ?? null : null;
+        rows.put(key, { time: end, second: start, value: aggregate, timestamp, keyType: keyTypeIn(headers) });
+        if (!onClose) next({ key, start, end }, { next: aggregate, previous }, end, headers);
+      } else late();
+    };
   };
-};
 
 // Aggregates over sliding windows. A window's length is the configured time difference, and both its ends are
 // inclusive.
@@ -258,49 +261,50 @@ function addRecord({ rows, differenceMs, add, store }: Writer, record: Incoming)
   }
 }
 
-export const aggregatingSlidingWindows = (
-  state: WindowState,
-  { differenceMs, graceMs, onClose }: SlidingWindows,
-  aggregation: Aggregation,
-): MakeStep =>
-(task, next) => {
-  const { rows, observed, close, late } = openWindows(task, state, {
-    spanMs: differenceMs,
-    emitsAfterMs: onClose ? graceMs : null,
-    next,
-  });
-  const added = adderOf(aggregation);
-  const writer: Writer = {
-    rows,
-    differenceMs,
-    store({ key, headers }, start, { value, timestamp }) {
-      const previous = state.sendsPrevious ? rows.get(key, start)?.value ?? null : null;
-      rows.put(key, { time: start, value, timestamp, keyType: keyTypeIn(headers) });
-      if (onClose) return;
-      next({ key, start, end: start + differenceMs }, { next: value, previous }, timestamp, headers);
-    },
-    add(record, start, former) {
-      if (start + differenceMs < observed.ms - graceMs) return;
-      const value = added(unshared(former.value), unshared(record.value), record.key);
-      if (value === null) throw new UsageError(EMPTY_SLIDING);
-      const timestamp = former.value === null
-        ? record.timestamp
-        : Math.max(record.timestamp, former.timestamp);
-      writer.store(record, start, { value, timestamp });
-    },
-  };
+export const aggregatingSlidingWindows =
+  (
+    state: WindowState,
+    { differenceMs, graceMs, onClose }: SlidingWindows,
+    aggregation: Aggregation,
+  ): MakeStep =>
+  (task, next) => {
+    const { rows, observed, close, late } = openWindows(task, state, {
+      spanMs: differenceMs,
+      emitsAfterMs: onClose ? graceMs : null,
+      next,
+    });
+    const added = adderOf(aggregation);
+    const writer: Writer = {
+      rows,
+      differenceMs,
+      store({ key, headers }, start, { value, timestamp }) {
+        const previous = state.sendsPrevious ? rows.get(key, start)?.value ?? null : null;
+        rows.put(key, { time: start, value, timestamp, keyType: keyTypeIn(headers) });
+        if (onClose) return;
+        next({ key, start, end: start + differenceMs }, { next: value, previous }, timestamp, headers);
+      },
+      add(record, start, former) {
+        if (start + differenceMs < observed.ms - graceMs) return;
+        const value = added(unshared(former.value), unshared(record.value), record.key);
+        if (value === null) throw new UsageError(EMPTY_SLIDING);
+        const timestamp = former.value === null
+          ? record.timestamp
+          : Math.max(record.timestamp, former.timestamp);
+        writer.store(record, start, { value, timestamp });
+      },
+    };
 
-  return (key, value, timestamp, headers) => {
-    if (key === null) return task.warn(NULL_KEY);
-    if (value === null) return;
-    observed.see(timestamp);
-    const closedMs = observed.ms - graceMs;
-    if (timestamp + differenceMs < closedMs) return late();
-    // The window that ends with the record has closed. Later windows that are still open get the record.
-    if (Math.max(timestamp, differenceMs) < closedMs) late();
-    const record = { key, value, timestamp, headers };
-    if (timestamp < differenceMs) return addEarlyRecord(writer, record);
-    if (onClose) close(closedMs);
-    addRecord(writer, record);
+    return (key, value, timestamp, headers) => {
+      if (key === null) return task.warn(NULL_KEY);
+      if (value === null) return;
+      observed.see(timestamp);
+      const closedMs = observed.ms - graceMs;
+      if (timestamp + differenceMs < closedMs) return late();
+      // The window that ends with the record has closed. Later windows that are still open get the record.
+      if (Math.max(timestamp, differenceMs) < closedMs) late();
+      const record = { key, value, timestamp, headers };
+      if (timestamp < differenceMs) return addEarlyRecord(writer, record);
+      if (onClose) close(closedMs);
+      addRecord(writer, record);
+    };
   };
-};

@@ -205,9 +205,11 @@ export async function carryOut(
   { isPreview = false } = {},
 ): Promise<Result[]> {
   for (const checked of steps.filter(({ isCheckedFirst }) => isCheckedFirst)) {
-    const responses = await carryOut(cluster, { steps: [{ ...checked, isCheckedFirst: false }] }, {
-      isPreview: true,
-    });
+    const responses = await carryOut(
+      cluster,
+      { steps: [{ ...checked, isCheckedFirst: false }] },
+      { isPreview: true },
+    );
     // A check may return copies of its changes with more details.
     const refusals = new Map(
       responses.flatMap((one, index) => one.error === null ? [] : [[checked.changes[index], one]]),

@@ -78,9 +78,13 @@ function keepingEventSources(handle: HttpHandler): HttpHandler {
 export function logKafkaClients(server: HttpServer, parts: WarningLimiterParts): void {
   const events = new EventLog(parts, { linesPerSubject: 1 });
   server.onKafkaClient = ({ host }) =>
-    events.info("a Kafka client connected to the HTTP port", {
-      host,
-      port: server.address.port,
-      reason: "bootstrap.servers needs the port of a Kafka listener, 9092 by default",
-    }, { subject: host });
+    events.info(
+      "a Kafka client connected to the HTTP port",
+      {
+        host,
+        port: server.address.port,
+        reason: "bootstrap.servers needs the port of a Kafka listener, 9092 by default",
+      },
+      { subject: host },
+    );
 }

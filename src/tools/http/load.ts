@@ -122,29 +122,32 @@ export class HttpLoad {
       pieces.length = 0;
       chunks.return();
     };
-    return new ReadableStream({
-      pull: (controller) => {
-        // Reserves the memory at the first read, not when the stream is created. Otherwise a HEAD request would leak
-        // its reservation, because its response is never read.
-        holding ??= this.#reserve(user, total, () => {
+    return new ReadableStream(
+      {
+        pull: (controller) => {
+          // Reserves the memory at the first read, not when the stream is created. Otherwise a HEAD request would leak
+          // its reservation, because its response is never read.
+          holding ??= this.#reserve(user, total, () => {
+            drop();
+            controller.error(new Error("the client did not read its response"));
+          });
+          const { value } = chunks.next();
+          this.#free(
+            holding,
+            value === undefined ? holding.bytes : Math.min(value.length, holding.bytes - longStringBytes),
+          );
+          if (value === undefined) return controller.close();
+          controller.enqueue(value);
+          // Pauses before the next chunk. Otherwise a client that reads fast would block all other work.
+          return pause?.();
+        },
+        cancel: () => {
           drop();
-          controller.error(new Error("the client did not read its response"));
-        });
-        const { value } = chunks.next();
-        this.#free(
-          holding,
-          value === undefined ? holding.bytes : Math.min(value.length, holding.bytes - longStringBytes),
-        );
-        if (value === undefined) return controller.close();
-        controller.enqueue(value);
-        // Pauses before the next chunk. Otherwise a client that reads fast would block all other work.
-        return pause?.();
+          if (holding !== null) this.#free(holding, holding.bytes);
+        },
       },
-      cancel: () => {
-        drop();
-        if (holding !== null) this.#free(holding, holding.bytes);
-      },
-    }, { highWaterMark: 0 });
+      { highWaterMark: 0 },
+    );
   }
 
   #reserve(user: string, bytes: number, giveUp: Reservation["giveUp"]): Reservation {

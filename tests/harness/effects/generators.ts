@@ -107,9 +107,11 @@ const TOPICS: Record<string, Generator> = {
     shows: ["reassignments-started"],
     input: async ({ world, dice }) => ({
       topic: (await world.topic(dice)).topic,
-      ...dice.pick<object>({ partitions: dice.int(1, 4) }, { replicationFactor: dice.int(1, 3) }, {
-        replicationFactor: 3,
-      }),
+      ...dice.pick<object>(
+        { partitions: dice.int(1, 4) },
+        { replicationFactor: dice.int(1, 3) },
+        { replicationFactor: 3 },
+      ),
       configs: dice.pick(undefined, { "max.message.bytes": 500_000 }),
       force: dice.oneIn(2),
     }),
@@ -196,9 +198,12 @@ const GROUPS: Record<string, Generator> = {
       return {
         group: dice.oneIn(8) ? world.name("group") : group,
         force: !dice.oneIn(4),
-        ...dice.pick<object>({ to: position(dice) }, { to: position(dice), topics: [{ topic }] }, {
-          shift: dice.int(-3, 3),
-        }, { offsets }),
+        ...dice.pick<object>(
+          { to: position(dice) },
+          { to: position(dice), topics: [{ topic }] },
+          { shift: dice.int(-3, 3) },
+          { offsets },
+        ),
       };
     },
   },
@@ -259,9 +264,10 @@ const GROUPS: Record<string, Generator> = {
   alterGroupConfigs: {
     input: async ({ world, dice }) => ({
       group: (await world.queue(dice)).group,
-      configs: dice.pick<object>({ "share.auto.offset.reset": dice.pick("earliest", "latest", null) }, {
-        "share.delivery.count.limit": 4,
-      }),
+      configs: dice.pick<object>(
+        { "share.auto.offset.reset": dice.pick("earliest", "latest", null) },
+        { "share.delivery.count.limit": 4 },
+      ),
     }),
   },
 };
@@ -449,10 +455,10 @@ const CLUSTER: Record<string, Generator> = {
       return {
         broker,
         configs: Object.fromEntries(
-          dice.some([["cordoned.log.dirs", dice.pick("*", null)], [
-            "log.roll.ms",
-            dice.pick(1e8, 2e8, null),
-          ]]),
+          dice.some([
+            ["cordoned.log.dirs", dice.pick("*", null)],
+            ["log.roll.ms", dice.pick(1e8, 2e8, null)],
+          ]),
         ),
       };
     },

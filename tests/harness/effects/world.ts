@@ -282,11 +282,14 @@ export class World implements AsyncDisposable {
     const [group, letters, place] = [this.name("queue"), `dlq.${topic}`, { topic, partition: 0 }];
     const configs = { "errors.deadletterqueue.group.enable": true };
     await this.topic(dice, { name: letters, replicas: [[1]], isEmpty: true, configs });
-    await this.configure({ group }, {
-      "share.auto.offset.reset": "earliest",
-      "share.delayed.delivery.enable": true,
-      "errors.deadletterqueue.topic.name": letters,
-    });
+    await this.configure(
+      { group },
+      {
+        "share.auto.offset.reset": "earliest",
+        "share.delayed.delivery.enable": true,
+        "errors.deadletterqueue.topic.name": letters,
+      },
+    );
     const member = new ShareMember(this.wire, { topic, topicId, groupId: group });
     await member.join();
     const fates = [

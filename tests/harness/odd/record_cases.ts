@@ -155,10 +155,10 @@ const listOffsets = {
   "topics with bad names": looking([], {
     topics: ["", "a b", LONG].map((name) => ({ name, partitions: [latest] })),
   }),
-  "partitions that are not there": looking([{ ...latest, partitionIndex: 1 }, {
-    ...latest,
-    partitionIndex: -1,
-  }]),
+  "partitions that are not there": looking([
+    { ...latest, partitionIndex: 1 },
+    { ...latest, partitionIndex: -1 },
+  ]),
   "a partition twice": looking([latest, { ...latest, timestamp: -2 }]),
   ...Object.fromEntries(
     [-1, -2, -3, -4, -5, -6, -7, 0, time + 2, time + 9, INT64_MAX, INT64_MIN].map((timestamp) => [

@@ -163,23 +163,24 @@ export const SAMPLES: Readonly<Record<string, Prepare>> = {
     const { group, deadLetters } = await queue(name, nodes);
     return {
       params: { group },
-      needs: [[TopicPermission.READ, name], [TopicPermission.READ, deadLetters], [
-        GroupPermission.DESCRIBE,
-        `${group}.redrive`,
-      ]],
+      needs: [
+        [TopicPermission.READ, name],
+        [TopicPermission.READ, deadLetters],
+        [GroupPermission.DESCRIBE, `${group}.redrive`],
+      ],
     };
   },
   "POST /consumer-groups/{group}/redrive": async (name, nodes) => {
     const { group, deadLetters } = await queue(name, nodes);
     return {
       params: { group },
-      needs: [[TopicPermission.READ, name], [TopicPermission.WRITE, name], [
-        TopicPermission.READ,
-        deadLetters,
-      ], [
-        GroupPermission.READ,
-        `${group}.redrive`,
-      ], [TransactionPermission.WRITE, `${group}.redrive`]],
+      needs: [
+        [TopicPermission.READ, name],
+        [TopicPermission.WRITE, name],
+        [TopicPermission.READ, deadLetters],
+        [GroupPermission.READ, `${group}.redrive`],
+        [TransactionPermission.WRITE, `${group}.redrive`],
+      ],
       stopsPartway: true,
     };
   },

@@ -157,10 +157,13 @@ function addSasl(
   }
   const client = listeners[0]!;
   if (!protocols.get(client)!.startsWith("SASL_")) return;
-  const mechanisms = choices.of([["PLAIN"], ["SCRAM-SHA-256"], ["OAUTHBEARER"], ["PLAIN", "SCRAM-SHA-256"], [
-    "PLAIN",
-    "OAUTHBEARER",
-  ]]) as readonly string[];
+  const mechanisms = choices.of([
+    ["PLAIN"],
+    ["SCRAM-SHA-256"],
+    ["OAUTHBEARER"],
+    ["PLAIN", "SCRAM-SHA-256"],
+    ["PLAIN", "OAUTHBEARER"],
+  ]) as readonly string[];
   const prefix = properties.has("sasl.enabled.mechanisms")
     ? prefixOf(client)
     : choices.of(["", prefixOf(client)]);

@@ -99,9 +99,11 @@ Deno.test("a plan id changes when a value that the plan writes but does not disp
     ["createUser", { user: "new", password: "a" }, { password: "b" }],
     ["setPassword", { user: "covered", password: "a" }, { password: "b" }],
     ["setPassword", { user: "covered", password: "a" }, { iterations: 8_000 }],
-    ["alterClusterConfigs", { configs: { "my.secret": "a" }, force: true }, {
-      configs: { "my.secret": "b" },
-    }],
+    [
+      "alterClusterConfigs",
+      { configs: { "my.secret": "a" }, force: true },
+      { configs: { "my.secret": "b" } },
+    ],
     ["importOffsets", { offsets: [offset] }, { offsets: [{ ...offset, metadata: "b" }] }],
     ["importOffsets", { offsets: [offset] }, { offsets: [{ ...offset, type: "share" }] }],
     ["removeAcls", acl, { resources: ["any"] }],

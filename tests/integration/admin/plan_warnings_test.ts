@@ -92,10 +92,11 @@ Deno.test("a config change that would make __remote_log_metadata inherit a recor
   const [{ id }] = JSON.parse((await sluice("cluster status -o json")).stdout).brokers;
   for (const change of ["=delete --all-brokers", " --all-brokers", `=delete --broker ${id}`]) {
     const { code, stderr } = await sluice(`config set log.cleanup.policy${change}`);
-    assert.deepEqual([code, /topic "__remote_log_metadata": it is internal[^]*--force/.test(stderr)], [
-      1,
-      true,
-    ], stderr);
+    assert.deepEqual(
+      [code, /topic "__remote_log_metadata": it is internal[^]*--force/.test(stderr)],
+      [1, true],
+      stderr,
+    );
   }
   assert.match((await sluice("apply -", "configs: {log.cleanup.policy: delete}")).stderr, /it is internal/);
   assert.equal((await sluice("config set log.cleanup.policy --all-brokers --force")).code, 0);

@@ -76,9 +76,10 @@ Deno.test("the CLI, cluster files and the admin client refuse to change or delet
   }
   assert.match((await done("topic delete _sch* --yes")).stderr, /_schemas is left out/);
   assert.match((await done("topic delete _schemas --force --dry-run")).stdout, /^delete\ttopic\t_schemas/);
-  assert.deepEqual([await offsetsOf("guard"), await node.rest.done("GET", "/subjects")], [["guarded-0@1"], [
-    "guarded-value",
-  ]]);
+  assert.deepEqual(
+    [await offsetsOf("guard"), await node.rest.done("GET", "/subjects")],
+    [["guarded-0@1"], ["guarded-value"]],
+  );
 });
 
 Deno.test("lowering retention.ms succeeds with a data loss warning, and the plan's JSON has the risk 'data'", async () => {
@@ -409,10 +410,10 @@ Deno.test("quota add accepts User:name and <default>, and warns about an existin
 });
 
 Deno.test("REST produce stores a record's value field if it differs from valueText, and valueText if both are equal as JSON", async () => {
-  const records = [{ value: { a: 2 }, valueText: '{ "a": 1 }' }, {
-    value: { a: 1 },
-    valueText: '{ "a": 1.0 }',
-  }];
+  const records = [
+    { value: { a: 2 }, valueText: '{ "a": 1 }' },
+    { value: { a: 1 }, valueText: '{ "a": 1.0 }' },
+  ];
   await node.rest.done("POST", "/topics/edited/produce", { records });
   assert.equal((await done("consume edited --exit")).stdout, '{"a":2}\n{ "a": 1.0 }\n');
 });

@@ -175,12 +175,10 @@ Deno.test("topic analyze --last counts only the batches in that period, and grou
   const { topic } = await produced(["--format", "json", "--value", '{"value":"old","timestamp":1}']);
   for (const size of [100, 100, 1_000]) await done("produce", topic, "--value", "x".repeat(size));
   const [found] = JSON.parse(await done("topic", "analyze", topic, "--last", "1h", "-o", "json"));
-  assert.deepEqual([found.records, found.batches, found.medianBatchBytes, found.maxBatchBytes], [
-    3,
-    3,
-    170,
-    1_070,
-  ]);
+  assert.deepEqual(
+    [found.records, found.batches, found.medianBatchBytes, found.maxBatchBytes],
+    [3, 3, 170, 1_070],
+  );
 
   await run(["group", "import"], {
     input: JSON.stringify([{ group: "one", topic, partition: 0, offset: 2 }]),
@@ -313,10 +311,10 @@ Deno.test("produce reads several files in their order, and stores nothing if one
     /the order of .* is unclear/,
   );
   for (
-    const [last, reason] of [[saved("3.csv", "id,n\nc,x\n"), /3\.csv: row 2: column "n"/], [
-      `${folder}/4.csv`,
-      /4\.csv/,
-    ]] as const
+    const [last, reason] of [
+      [saved("3.csv", "id,n\nc,x\n"), /3\.csv: row 2: column "n"/],
+      [`${folder}/4.csv`, /4\.csv/],
+    ] as const
   ) {
     const { code, stderr, records } = await produced([...CSV, first, last]);
     assert.match(stderr, reason);
@@ -354,10 +352,10 @@ Deno.test("connection options may stand before the command, also where --config 
   assert.match((await aliased("config list --topic aliased")).stdout, /retention.ms\t5000/);
   assert.equal((await aliased("help produce")).code, 0);
   for (
-    const [line, reason] of [["topic list -b other:1", /--bootstrap is given both before and after/], [
-      "broker",
-      /connects to no cluster/,
-    ]] as const
+    const [line, reason] of [
+      ["topic list -b other:1", /--bootstrap is given both before and after/],
+      ["broker", /connects to no cluster/],
+    ] as const
   ) {
     const { code, stderr } = await aliased(line);
     assert.match(stderr, reason);

@@ -61,9 +61,11 @@ const cases: readonly (readonly [line: string, wanted: readonly string[], unwant
   ["sluice cluster elect --partition ", ["orders", "payments"], ["billing"]],
   ["sluice produce orders --schema ", ["orders-value"], ["payments"]],
   ["sluice topic create t --config retention.", ["retention.ms", "retention.bytes"], ["cleanup.policy"]],
-  ["sluice topic alter t --delete-config retention.", ["retention.ms", "retention.bytes"], [
-    "cleanup.policy",
-  ]],
+  [
+    "sluice topic alter t --delete-config retention.",
+    ["retention.ms", "retention.bytes"],
+    ["cleanup.policy"],
+  ],
   ["sluice broker --set log.retention.", ["log.retention.ms", "log.retention.bytes"], ["retention.ms"]],
   ["sluice topic list --set ssl.truststore.", ["ssl.truststore.location"], ["retention.ms"]],
   ["sluice consume t --format ", ["json", "raw"], ["orders"]],

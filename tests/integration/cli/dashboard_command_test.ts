@@ -60,10 +60,12 @@ Deno.test("dashboard serves the reachable contexts when one context's cluster is
   assert.match(data.detail, /127\.0\.0\.1/);
   await root.refused(404, "GET", "/clusters/other/topics");
   for (
-    const [method, path] of [["DELETE", "/topics/orders"], ["POST", "/clusters/up/topics/orders/produce"], [
-      "PUT",
-      "/config",
-    ], ["GET", "/streams/a/stores/b"]] as const
+    const [method, path] of [
+      ["DELETE", "/topics/orders"],
+      ["POST", "/clusters/up/topics/orders/produce"],
+      ["PUT", "/config"],
+      ["GET", "/streams/a/stores/b"],
+    ] as const
   ) {
     assert.match(
       (await root.refused(403, method, path, method === "GET" ? {} : { body: { value: 1 } })).detail,
@@ -83,10 +85,10 @@ Deno.test("dashboard serves the reachable contexts when one context's cluster is
       assert.match((await root.refused(403, "POST", path, { body: refused })).detail, /--read-only/);
     }
   }
-  assert.deepEqual([await namesOf(root), (await root.done("GET", "/consumer-groups")).groups], [
-    ["orders"],
-    [],
-  ]);
+  assert.deepEqual(
+    [await namesOf(root), (await root.done("GET", "/consumer-groups")).groups],
+    [["orders"], []],
+  );
   await root.refused(403, "GET", "/topics", { headers: { origin: "https://other.example" } });
   assert.equal((await root.done("GET", "/topics/orders/records")).records.length, 1);
 });
@@ -102,11 +104,10 @@ Deno.test("the dashboard command decodes records with the cluster's schema regis
     valueSchema: { subject: "orders-value" },
   });
   const { records: [found] } = await rest.done("GET", "/topics/orders/records?filter=value.total==7");
-  assert.deepEqual([found.decodedValue, found.valueSchema], [{ total: 7 }, {
-    type: "AVRO",
-    id,
-    subject: "orders-value",
-  }]);
+  assert.deepEqual(
+    [found.decodedValue, found.valueSchema],
+    [{ total: 7 }, { type: "AVRO", id, subject: "orders-value" }],
+  );
   const missing = await rest.ask("GET", "/subjects/none/versions");
   assert.deepEqual([missing.status, missing.body.error_code], [404, 40401]);
   const malformed = await rest.ask("POST", "/subjects/none/versions", {
@@ -198,10 +199,10 @@ Deno.test("dashboard requests are authorized as the logged-in user, not as the u
     resources: ["group:both"],
   });
   for (
-    const [login, mayHideTopics] of [['"admin" password="a"', false], [
-      '"alice" password="new"',
-      true,
-    ]] as const
+    const [login, mayHideTopics] of [
+      ['"admin" password="a"', false],
+      ['"alice" password="new"', true],
+    ] as const
   ) {
     const own = jaas.replace('"admin" password="a"', login);
     await using one = await startDashboard(["-b", bootstrapOf(broker.address), "--set", own]);

@@ -27,10 +27,11 @@ function act({ url }: DemoProcess, id: number, action: string, headers: Record<s
 Deno.test("the demo's HTTP API kills and starts nodes, and returns 409 for an action that the node's state does not allow", async () => {
   await using demo = await DemoProcess.start(["--brokers", "3", "--idle"]);
   assert.deepEqual(await (await fetch(`${demo.url}dashboard/session`)).json(), { demo: true });
-  assert.deepEqual((await nodes(demo)).map(({ id, isRunning }) => [id, isRunning]), [[1, true], [2, true], [
-    3,
-    true,
-  ]]);
+  assert.deepEqual((await nodes(demo)).map(({ id, isRunning }) => [id, isRunning]), [
+    [1, true],
+    [2, true],
+    [3, true],
+  ]);
   assert.equal((await act(demo, 1, "kill")).status, 204);
   assert.deepEqual((await nodes(demo))[0], {
     id: 1,

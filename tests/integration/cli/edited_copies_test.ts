@@ -22,11 +22,10 @@ const schemas = {
 
 for (const [type, schema] of Object.entries(schemas)) {
   for (
-    const [part, field, flag] of [["value", "decodedValue", "--schema"], [
-      "key",
-      "decodedKey",
-      "--key-schema",
-    ]] as const
+    const [part, field, flag] of [
+      ["value", "decodedValue", "--schema"],
+      ["key", "decodedKey", "--key-schema"],
+    ] as const
   ) {
     Deno.test(`importing an exported record whose ${part} in ${type} was edited stores the edited data`, async () => {
       const topic = `${type}-${part}`;

@@ -85,9 +85,10 @@ const value = fc.oneof(
   fc.uint8Array({ maxLength: 4 }),
   fc.boolean(),
   fc.constantFrom(0, 1.5, 1e20, -1e300, 2 ** 60),
-  fc.record({ id: large, price: precise.map((one) => new Decimal(one)), name: text }, {
-    noNullPrototype: true,
-  }),
+  fc.record(
+    { id: large, price: precise.map((one) => new Decimal(one)), name: text },
+    { noNullPrototype: true },
+  ),
   fc.array(fc.constantFrom(7, 0.1, 1e20, "7"), { maxLength: 3 }),
   fc.tuple(large, fc.constantFrom(2 ** 53, 2 ** 60, 1e20, -1e300)),
 );

@@ -110,11 +110,10 @@ cliTest(
     // The leader gives the command nothing of its topic.
     await member.trySync();
     const { code, stdout, stderr } = await reading;
-    assert.deepEqual([code, stdout, stderr], [
-      0,
-      "",
-      "all partitions are assigned to other members of the group\n",
-    ]);
+    assert.deepEqual(
+      [code, stdout, stderr],
+      [0, "", "all partitions are assigned to other members of the group\n"],
+    );
   },
 );
 

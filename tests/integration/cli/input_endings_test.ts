@@ -131,10 +131,13 @@ Deno.test("the rows of a CSV pipe are stored as they arrive", async () => {
     isClosed: false,
   });
   assert.doesNotMatch(stderr, /not sent/);
-  assert.deepEqual([code, await valuesOf("live")], [130, [
-    '{"id":"1","item":"tea"}',
-    '{"id":"2","item":"milk"}',
-  ]]);
+  assert.deepEqual(
+    [code, await valuesOf("live")],
+    [130, [
+      '{"id":"1","item":"tea"}',
+      '{"id":"2","item":"milk"}',
+    ]],
+  );
 });
 
 Deno.test("an interrupt reports the first rows of a CSV pipe with one column, which wait for their check", async () => {

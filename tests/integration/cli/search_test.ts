@@ -261,9 +261,13 @@ Deno.test("produce and REST refuse a record whose timestamp is so old that reten
     assert.equal(stderr.includes("the topic's retention.ms"), expires, topic);
     const path = `/topics/${topic}/produce`;
     for (
-      const [to, body] of [[path, old], [path, { records }], ["/transactions", {
-        topics: { [topic]: records },
-      }]] as const
+      const [to, body] of [
+        [path, old],
+        [path, { records }],
+        ["/transactions", {
+          topics: { [topic]: records },
+        }],
+      ] as const
     ) {
       assert.equal((await rest().ask("POST", to, { body })).status, expires ? 422 : 200, topic);
     }

@@ -102,10 +102,11 @@ Deno.test("client: a producer given an explicit writer schema keeps using that s
   const old = avro({ name: "fax", type: ["null", "string"], default: null });
   const send = async (value: object, writer?: typeof old | number) => {
     await using kafka = await clientAt(target());
-    await kafka.send("faxes", { key: { id: 1 }, value }, {
-      key: ORDERS.value,
-      value: { typed: true, ...writer && { writer } },
-    });
+    await kafka.send(
+      "faxes",
+      { key: { id: 1 }, value },
+      { key: ORDERS.value, value: { typed: true, ...writer && { writer } } },
+    );
   };
   await send({ id: 0, fax: "a" }, old);
   await send({ id: 1 }, avro());
@@ -185,9 +186,11 @@ Deno.test("client: after a new cluster takes over the same address, a schema id 
   await using _new = await startBroker({ configs: CASE_CONFIGS, port: address.port });
   await waiting;
   // Another schema gets the id that the orders had.
-  await kafka.send("others", { value: { id: 0, more: 0 } }, {
-    value: { writer: avro({ name: "more", type: "int" }) },
-  });
+  await kafka.send(
+    "others",
+    { value: { id: 0, more: 0 } },
+    { value: { writer: avro({ name: "more", type: "int" }) } },
+  );
   await kafka.send("orders", { value: { id: 3 } }, ORDERS);
   assert.deepEqual((await firstRecords(kafka.consume("orders", ORDERS), 1))[0]!.value, { id: 3 });
   assert.equal(kafka.warnings.filter((text) => text.startsWith("the cluster was replaced")).length, 1);

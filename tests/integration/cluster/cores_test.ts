@@ -91,10 +91,10 @@ Deno.test("cores: with --cores 2, a client bootstrapping from one port finds bot
   const sent = await produce(broker, "t", 100);
   assert.deepEqual(await consume(broker, "t", 100), sent);
   const brokers = await brokersOf(broker);
-  assert.deepEqual(brokers.map(({ id, port }) => [id, port === broker.address.port]), [[1, true], [
-    2,
-    false,
-  ]]);
+  assert.deepEqual(brokers.map(({ id, port }) => [id, port === broker.address.port]), [
+    [1, true],
+    [2, false],
+  ]);
   for (const { leaders } of brokers) assert.ok(leaders >= 2, `one leads ${leaders} partitions`);
 });
 
@@ -213,10 +213,10 @@ Deno.test("cores: a dashboard login session is accepted by both brokers of the m
     await response.body?.cancel();
     return response.status;
   };
-  assert.deepEqual([
-    await statusWith(loggedIn.headers.get("set-cookie")!.split(";")[0]!),
-    await statusWith(""),
-  ], [200, 401]);
+  assert.deepEqual(
+    [await statusWith(loggedIn.headers.get("set-cookie")!.split(";")[0]!), await statusWith("")],
+    [200, 401],
+  );
 });
 
 Deno.test("cores: SIGHUP restarts one broker after the other, and no acknowledged record is lost", async () => {

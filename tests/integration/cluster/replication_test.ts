@@ -68,12 +68,11 @@ async function produce(
 async function readAll(client: Cluster): Promise<string[]> {
   const values: string[] = [];
   for (let offset = 0;;) {
-    const read = await fetchOnce(client, { topic: TOPIC, partition: 0 }, {
-      offset,
-      maxBytes: 1_000_000,
-      maxWaitMs: 0,
-      isolation: "read_uncommitted",
-    });
+    const read = await fetchOnce(
+      client,
+      { topic: TOPIC, partition: 0 },
+      { offset, maxBytes: 1_000_000, maxWaitMs: 0, isolation: "read_uncommitted" },
+    );
     if (read.isEmpty) return values;
     read.forEach(({ value }) => values.push(decoder.decode(value!)) > 0);
     offset = read.nextOffset;

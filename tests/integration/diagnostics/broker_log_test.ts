@@ -114,10 +114,12 @@ test("a produce refused for its timestamp is logged with the message.timestamp.b
 
 test("each client that is too old is logged with its client id", async (_, connect) => {
   for (const clientId of ["billing-export", "audit"]) {
-    const request = encodeRequest(produce, 3, { acks: 1, timeoutMs: 1_000, topicData: [] }, {
-      correlationId: 1,
-      clientId,
-    });
+    const request = encodeRequest(
+      produce,
+      3,
+      { acks: 1, timeoutMs: 1_000, topicData: [] },
+      { correlationId: 1, clientId },
+    );
     // The codec cannot encode version 1, so overwrite the version, which follows the API key.
     request.set([0, 1], 2);
     await (await connect()).write(framed(request));

@@ -128,11 +128,10 @@ test("newlines in group and topic names are escaped in the output of doctor, gro
 
 test("group describe uses fetch offsets to distinguish a consumer that never commits from one that started at the log end", async () => {
   for (
-    const [group, offset, cause] of [["skips", 2, /began at the end/], [
-      "forgets",
-      0,
-      /first records .* ago, and have not committed yet\n$/,
-    ]] as const
+    const [group, offset, cause] of [
+      ["skips", 2, /began at the end/],
+      ["forgets", 0, /first records .* ago, and have not committed yet\n$/],
+    ] as const
   ) {
     using member = await GroupMember.connect(shared.address, group);
     await member.enter(LONG_SESSION);

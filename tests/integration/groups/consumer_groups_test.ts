@@ -119,10 +119,10 @@ Deno.test("with group.coordinator.rebalance.protocols=classic, ConsumerGroupHear
 
 Deno.test("a KIP-848 member can join a non-empty classic group with group.consumer.migration.policy=upgrade, but not with disabled", async () => {
   for (
-    const [policy, expected] of [["disabled", ErrorCode.GROUP_ID_NOT_FOUND], [
-      "upgrade",
-      ErrorCode.NONE,
-    ]] as const
+    const [policy, expected] of [
+      ["disabled", ErrorCode.GROUP_ID_NOT_FOUND],
+      ["upgrade", ErrorCode.NONE],
+    ] as const
   ) {
     await using node = await startNode({
       ...settings,
@@ -158,10 +158,10 @@ Deno.test("an empty group switches between the classic and consumer protocols wh
   assert.deepEqual(await typeOf(), ["g consumer consumer"]);
   assert.equal(await committed(), 7);
   const [described] = (await client.send(describeGroups, 6, { groups: ["g"] })).groups;
-  assert.deepEqual([described!.errorCode, described!.errorMessage], [
-    ErrorCode.GROUP_ID_NOT_FOUND,
-    "Group g is not a classic group.",
-  ]);
+  assert.deepEqual(
+    [described!.errorCode, described!.errorMessage],
+    [ErrorCode.GROUP_ID_NOT_FOUND, "Group g is not a classic group."],
+  );
   const deleted = async () =>
     (await client.send(deleteGroups, 2, { groupsNames: ["g"] })).results[0]!.errorCode;
   assert.equal(await deleted(), ErrorCode.NON_EMPTY_GROUP);

@@ -284,16 +284,20 @@ test("group redrive resends exactly the planned dead-letter records, and on a fa
   const large = crypto.getRandomValues(new Uint8Array(60_000)).toBase64();
   await send(client, { topic: letters }, [letter(2), letter(3, large), letter(4)]);
   await assert.rejects(kafka.admin.redriveGroup({ group: groupId }, { ifPlan: id }), /has changed since/);
-  const { sent, left } = await kafka.admin.redriveGroup({ ...input as object, group: groupId }, {
-    ifPlan: id,
-  });
+  const { sent, left } = await kafka.admin.redriveGroup(
+    { ...input as object, group: groupId },
+    { ifPlan: id },
+  );
   assert.deepEqual([sent, left], [2, 3]);
   const { code, stderr } = await run(`redrive ${groupId}`);
-  assert.deepEqual([code, ...stderr.split("\n").slice(0, 2)], [
-    1,
-    `done: create records from ${letters}-0 offset 2, 1 dead-letter record sent back`,
-    `refused: create records from ${letters}-0 offsets 3 to 4`,
-  ]);
+  assert.deepEqual(
+    [code, ...stderr.split("\n").slice(0, 2)],
+    [
+      1,
+      `done: create records from ${letters}-0 offset 2, 1 dead-letter record sent back`,
+      `refused: create records from ${letters}-0 offsets 3 to 4`,
+    ],
+  );
   assert.equal((await readData(client, { topic })).length, 3);
 
   const jump = { group: groupId, from: "4" };
@@ -318,9 +322,10 @@ test("group redrive resends exactly the planned dead-letter records, and on a fa
 
 test("when the source topic refuses one record, group redrive sends no other record twice, and --dry-run predicts the refusal", async (client) => {
   const random = crypto.getRandomValues(new Uint8Array(4_000)).toBase64();
-  const cases = [[{ "max.message.bytes": "2000" }, { key: "b", value: random }], [{
-    "cleanup.policy": "compact",
-  }, { value: "b" }]] as const;
+  const cases = [
+    [{ "max.message.bytes": "2000" }, { key: "b", value: random }],
+    [{ "cleanup.policy": "compact" }, { value: "b" }],
+  ] as const;
   for (const [configs, refused] of cases) {
     const [letters, topic] = [`dlq.${freshTopic()}`, freshTopic()];
     await createTopic(client, letters);

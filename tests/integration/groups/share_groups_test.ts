@@ -62,10 +62,13 @@ test("a share group member is assigned partitions once they are initialized, and
   assert.equal((await one.heartbeat()).assignment, null);
   await two.join();
   await one.heartbeat();
-  assert.deepEqual([one.memberEpoch, two.memberEpoch, [...one.assigned, ...two.assigned].sort()], [4, 4, [
-    0,
-    1,
-  ]]);
+  assert.deepEqual(
+    [one.memberEpoch, two.memberEpoch, [...one.assigned, ...two.assigned].sort()],
+    [4, 4, [
+      0,
+      1,
+    ]],
+  );
 
   const { members, groupState, groupEpoch, assignmentEpoch, assignorName } = await describe(client, groupId);
   assert.deepEqual([groupState, groupEpoch, assignmentEpoch, assignorName], ["Stable", 4, 4, "simple"]);
@@ -99,10 +102,11 @@ test("a share group member is assigned partitions once they are initialized, and
 
 test("a share group member that sends no heartbeat within share.session.timeout.ms is removed", async (client) => {
   const queue = await newQueue(client);
-  await setConfigs(client, { group: queue.groupId }, {
-    "share.session.timeout.ms": 300,
-    "share.heartbeat.interval.ms": 50,
-  });
+  await setConfigs(
+    client,
+    { group: queue.groupId },
+    { "share.session.timeout.ms": 300, "share.heartbeat.interval.ms": 50 },
+  );
   await becomes(async () => (await new ShareMember(client, queue).heartbeat()).heartbeatIntervalMs, 50);
   await becomes(async () => (await describe(client, queue.groupId)).groupState, "Empty");
 });
@@ -167,11 +171,10 @@ test("altering or deleting a share group's offsets, and deleting the group, succ
   await send(client, queue, 5);
   await member.join();
   assert.deepEqual(await member.take(), ["0-4#1"]);
-  assert.deepEqual([await alter(2), await forget(), await remove()], [
-    ["NON_EMPTY_GROUP"],
-    "NON_EMPTY_GROUP",
-    "NON_EMPTY_GROUP",
-  ]);
+  assert.deepEqual(
+    [await alter(2), await forget(), await remove()],
+    [["NON_EMPTY_GROUP"], "NON_EMPTY_GROUP", "NON_EMPTY_GROUP"],
+  );
   await member.close([[0, 4, ACCEPT]]);
   await member.heartbeat(-1);
   assert.deepEqual(await alter(2), ["NONE", "NONE", "UNKNOWN_TOPIC_OR_PARTITION"]);
@@ -185,11 +188,10 @@ test("altering or deleting a share group's offsets, and deleting the group, succ
   assert.deepEqual([await startOffsets(client, groupId), await progressOf(client, queue)], [[], [-1, -1]]);
   await alter(1);
   await becomes(async () => String(await startOffsets(client, groupId)), "1");
-  assert.deepEqual([await remove(), await remove(), await forget()], [
-    "NONE",
-    "GROUP_ID_NOT_FOUND",
-    "GROUP_ID_NOT_FOUND",
-  ]);
+  assert.deepEqual(
+    [await remove(), await remove(), await forget()],
+    ["NONE", "GROUP_ID_NOT_FOUND", "GROUP_ID_NOT_FOUND"],
+  );
   assert.deepEqual(await progressOf(client, queue), [-1, -1]);
 });
 
@@ -220,30 +222,25 @@ test("the share coordinator merges written record states, and returns FENCED_STA
       (await client.send(findCoordinator, 6, { keyType: 2, coordinatorKeys: [key] })).coordinators[0]!
         .errorCode,
     );
-  assert.deepEqual([await locate(`${groupId}:${topicId}:0`), await locate(groupId)], [
-    "NONE",
-    "INVALID_REQUEST",
-  ]);
+  assert.deepEqual(
+    [await locate(`${groupId}:${topicId}:0`), await locate(groupId)],
+    ["NONE", "INVALID_REQUEST"],
+  );
   await becomes(() => write({}), "INVALID_REQUEST");
   assert.deepEqual([await initialize(3), await initialize(2)], ["NONE", "FENCED_STATE_EPOCH"]);
   assert.equal(nameOf((await read(2)).errorCode), "NONE");
   assert.equal(nameOf((await read(1)).errorCode), "FENCED_LEADER_EPOCH");
-  assert.deepEqual([await write({ leaderEpoch: 1 }), await write({ stateEpoch: 2 })], [
-    "FENCED_LEADER_EPOCH",
-    "FENCED_STATE_EPOCH",
-  ]);
+  assert.deepEqual(
+    [await write({ leaderEpoch: 1 }), await write({ stateEpoch: 2 })],
+    ["FENCED_LEADER_EPOCH", "FENCED_STATE_EPOCH"],
+  );
   await write({ startOffset: 2, deliveryCompleteCount: 4 }, [0, 5, 2, 1], [8, 9, 0, 2]);
   await write({ startOffset: 1, deliveryCompleteCount: 9 }, [4, 8, 0, 1], [9, 9, 4, 2]);
   const { startOffset, stateBatches } = await read(2);
-  assert.deepEqual([
-    startOffset,
-    ...stateBatches.map(({ retryAtMs: _, reason: __, ...ofKafka }) => Object.values(ofKafka)),
-  ], [2, [2, 5, 2, 1], [6, 7, 0, 1], [
-    8,
-    8,
-    0,
-    2,
-  ], [9, 9, 4, 2]]);
+  assert.deepEqual(
+    [startOffset, ...stateBatches.map(({ retryAtMs: _, reason: __, ...ofKafka }) => Object.values(ofKafka))],
+    [2, [2, 5, 2, 1], [6, 7, 0, 1], [8, 8, 0, 2], [9, 9, 4, 2]],
+  );
   const summary = async () => {
     const found = only(await client.send(readShareGroupStateSummary, 1, about({ leaderEpoch: 0 })));
     return [found.stateEpoch, found.leaderEpoch, found.startOffset, found.deliveryCompleteCount];

@@ -281,11 +281,10 @@ test("rejected records and those over the delivery limit go to the dead-letter t
   const headers = (offset: number, count: number, message: string) =>
     [`topic=${queue.topic}`, "partition=0", `offset=${offset}`, `group=${queue.groupId}`]
       .concat(`delivery.count=${count}`, `message=${message}`).map((header) => `__dlq.errors.${header}`);
-  await send(client, queue, [{ key: "k0", value: "v0" }, {
-    key: "k1",
-    value: "v1",
-    headers: [["own", "x"]],
-  }]);
+  await send(client, queue, [
+    { key: "k0", value: "v0" },
+    { key: "k1", value: "v1", headers: [["own", "x"]] },
+  ]);
   assert.deepEqual(await member.take(), ["0-1#1"]);
   assert.equal(await member.acknowledge([[0, 1, REJECT, RELEASE]]), "NONE");
   const rejected = [null, null, ...headers(0, 1, "Offset rejected by client.")];

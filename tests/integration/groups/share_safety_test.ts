@@ -221,10 +221,10 @@ test("a job whose handler calls retryIn and then throws keeps the retry time, wi
   });
   await eventually(async () => {
     const { jobs: [job] } = await kafka.admin.listJobs({ group: `${topic}-workers` });
-    assert.deepEqual([job?.reason, Date.parse(job?.due ?? "") > Date.now() + 3_000_000], [
-      "database is down",
-      true,
-    ]);
+    assert.deepEqual(
+      [job?.reason, Date.parse(job?.due ?? "") > Date.now() + 3_000_000],
+      ["database is down", true],
+    );
   });
 });
 
@@ -271,9 +271,11 @@ test("a worker warns about a record whose sluice-deliver-at header is not a vali
 });
 
 for (
-  const configs of [{ "cleanup.policy": "compact", "segment.ms": "1" }, { "retention.ms": "1" }, {
-    "retention.bytes": "0",
-  }]
+  const configs of [
+    { "cleanup.policy": "compact", "segment.ms": "1" },
+    { "retention.ms": "1" },
+    { "retention.bytes": "0" },
+  ]
 ) {
   test(`${Object.keys(configs)[0]} deletes a job only after it is finished`, async (wire) => {
     const topic = freshTopic("held");
@@ -421,15 +423,16 @@ test("group redrive reports dead-letter records whose original is deleted, and d
   });
   await until(() => hasBegun, "the job");
   // Only a group without Sluice's configs loses a running job.
-  await setConfigs(wire, { group }, {
-    "share.delayed.delivery.enable": false,
-    "errors.deadletterqueue.whole.record.enable": false,
-  });
-  await setConfigs(wire, { topic }, {
-    "cleanup.policy": "compact",
-    "segment.ms": 1,
-    "min.cleanable.dirty.ratio": 0,
-  });
+  await setConfigs(
+    wire,
+    { group },
+    { "share.delayed.delivery.enable": false, "errors.deadletterqueue.whole.record.enable": false },
+  );
+  await setConfigs(
+    wire,
+    { topic },
+    { "cleanup.policy": "compact", "segment.ms": 1, "min.cleanable.dirty.ratio": 0 },
+  );
   await becomes(async () => {
     await kafka.send(topic, { key: "a", value: "later" });
     return (await readAll(wire, { topic })).some(({ offset }) => offset === 0);

@@ -123,12 +123,10 @@ test("streams groups: the group commands, REST and metrics report a group's task
     );
   });
   const [group] = await json("describe shown");
-  assert.deepEqual([group.protocolType, group.protocol, group.lag, group.isLagComplete], [
-    "streams",
-    "sticky",
-    2,
-    false,
-  ]);
+  assert.deepEqual(
+    [group.protocolType, group.protocol, group.lag, group.isLagComplete],
+    ["streams", "sticky", 2, false],
+  );
   assert.deepEqual(group.members[0].tasks, {
     processId: "a",
     active: a.names("activeTasks"),

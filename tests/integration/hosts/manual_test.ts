@@ -32,10 +32,11 @@ function procedure(name: string, sample: readonly Addressing[], run: (site: Site
         lab.hostOf(1 + NAMES.findIndex((names) => names.split(" ").includes(host)));
       const localized = (text: string) =>
         addressing === "names" ? text : text
-          .replace(/\b(node-\d|[abc]|kafka\.example)(?=:\d)/g, (host) =>
-            addressing === "IPv6" ? `[${ipOf(host)}]` : ipOf(host))
-          .replace(/(?<=^sluice certificate .*)node-\d/g, (host) =>
-            `${host},${ipOf(host)}`);
+          .replace(
+            /\b(node-\d|[abc]|kafka\.example)(?=:\d)/g,
+            (host) => addressing === "IPv6" ? `[${ipOf(host)}]` : ipOf(host),
+          )
+          .replace(/(?<=^sluice certificate .*)node-\d/g, (host) => `${host},${ipOf(host)}`);
       client.profile = localized("export SLUICE_BOOTSTRAP=node-1:9092 SLUICE_NEW_PASSWORD=secret");
       await run({ nodes: servers.slice(0, 3), spare: servers[3]!, client, localized });
     });

@@ -110,10 +110,10 @@ Deno.test("dashboard events report a long-open transaction, with the read_commit
     const isTold = (amount: number) => ({ data }: ServerEvent) => data.transactions?.length === amount;
     const { data } = await eventWhere(`${broker.httpUrl}/dashboard/events`, isTold(1));
     const [{ transactionalId, holds, startMs }] = data.transactions;
-    assert.deepEqual([transactionalId, holds], [
-      "pay-7",
-      [{ topic: "paid", partition: 0, offset: 1, waiting: 2 }],
-    ]);
+    assert.deepEqual(
+      [transactionalId, holds],
+      ["pay-7", [{ topic: "paid", partition: 0, offset: 1, waiting: 2 }]],
+    );
     assert(startMs >= beforeMs && startMs <= afterMs && data.atMs - startMs > 2_000);
     await transaction.commit();
     await eventWhere(`${broker.httpUrl}/dashboard/events`, isTold(0));

@@ -35,10 +35,10 @@ async function statusOf(response: Promise<Response>): Promise<number> {
 Deno.test("http login: valid Basic credentials get 200, and missing, wrong or malformed credentials get 401", async () => {
   assert.equal(await statusOf(ask("/topics", basic("alice:pass:wörd"))), 200);
   const refused = await ask("/topics");
-  assert.deepEqual([refused.status, refused.headers.get("www-authenticate")], [
-    401,
-    'Basic realm="sluice", charset="UTF-8"',
-  ]);
+  assert.deepEqual(
+    [refused.status, refused.headers.get("www-authenticate")],
+    [401, 'Basic realm="sluice", charset="UTF-8"'],
+  );
   await refused.body?.cancel();
   for (const wrong of ["alice:b", "carol:b", "alice", ":", "alice:"]) {
     assert.equal(await statusOf(ask("/topics", basic(wrong))), 401, wrong);
@@ -269,21 +269,21 @@ Deno.test("http login: a cross-site request can neither log in nor log out", asy
 
 Deno.test("http login: allowed origins can send preflight requests without credentials, and log in (CORS)", async () => {
   const page = { origin: "https://console.example" };
-  const may = await ask("/topics/orders", {
-    ...page,
-    "access-control-request-method": "DELETE",
-    "access-control-request-headers": "authorization",
-  }, { method: "OPTIONS" });
+  const may = await ask(
+    "/topics/orders",
+    { ...page, "access-control-request-method": "DELETE", "access-control-request-headers": "authorization" },
+    { method: "OPTIONS" },
+  );
   assert.equal(may.status, 204);
   assert.match(may.headers.get("access-control-allow-methods")!, /DELETE/);
   assert.match(may.headers.get("access-control-allow-headers")!, /authorization/);
   for (const [headers, status] of [[page, 401], [{ ...page, ...basic("alice:pass:wörd") }, 200]] as const) {
     const answer = await ask("/topics", headers);
     await answer.body?.cancel();
-    assert.deepEqual([answer.status, answer.headers.get("access-control-allow-origin")], [
-      status,
-      page.origin,
-    ]);
+    assert.deepEqual(
+      [answer.status, answer.headers.get("access-control-allow-origin")],
+      [status, page.origin],
+    );
   }
 });
 

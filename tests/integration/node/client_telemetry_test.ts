@@ -78,11 +78,10 @@ test("telemetry: a client gets the union of the subscriptions that match it", as
   const [one, other] = [await subscribed(special), await subscribed(client)];
   assert.deepEqual([one.requestedMetrics, one.pushIntervalMs], [["a.", "b."], 8_000]);
   assert.deepEqual([other.requestedMetrics, other.pushIntervalMs], [["a."], 9_000]);
-  assert.deepEqual([one.acceptedCompressionTypes, one.telemetryMaxBytes, one.deltaTemporality], [
-    [4, 3, 1, 2],
-    50_000,
-    true,
-  ]);
+  assert.deepEqual(
+    [one.acceptedCompressionTypes, one.telemetryMaxBytes, one.deltaTemporality],
+    [[4, 3, 1, 2], 50_000, true],
+  );
   await done("unsubscribe some");
   assert.equal(await one.push(otlp([])), ErrorCode.UNKNOWN_SUBSCRIPTION_ID);
   assert.deepEqual((await subscribed(special, one.clientInstanceId)).requestedMetrics, ["a."]);

@@ -334,10 +334,10 @@ test("incremental alter configs: a request that mixes a broker logger and topics
   });
   assert.deepEqual(
     responses.map((one) => [one.resourceType, one.resourceName, errorInfo(one.errorCode).name]),
-    [[TOPIC, topic, "NONE"], [BROKER_LOGGER, id, "INVALID_CONFIG"], [
-      TOPIC,
-      `${topic}-missing`,
-      "UNKNOWN_TOPIC_OR_PARTITION",
-    ]],
+    [
+      [TOPIC, topic, "NONE"],
+      [BROKER_LOGGER, id, "INVALID_CONFIG"],
+      [TOPIC, `${topic}-missing`, "UNKNOWN_TOPIC_OR_PARTITION"],
+    ],
   );
 });

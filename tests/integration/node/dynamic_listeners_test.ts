@@ -111,10 +111,10 @@ Deno.test("IncrementalAlterConfigs refuses an invalid listeners change, and stil
     ].map((one) => ({ resourceType: 4, ...one })),
     validateOnly: false,
   });
-  assert.deepEqual(responses.map(({ resourceName, errorCode }) => [resourceName, errorCode]), [["1", 42], [
-    "",
-    0,
-  ]]);
+  assert.deepEqual(responses.map(({ resourceName, errorCode }) => [resourceName, errorCode]), [
+    ["1", 42],
+    ["", 0],
+  ]);
 });
 
 Deno.test("a dynamic change of advertised.listeners is returned in Metadata, and dynamically added listeners survive a restart", async () => {
@@ -123,10 +123,14 @@ Deno.test("a dynamic change of advertised.listeners is returned in Metadata, and
   {
     await using node = await startWithThree({ "log.dirs": directory });
     using client = await WireClient.connect(insideOf(node));
-    const refused = await setConfigs(client, { broker: 1 }, {
-      "listeners": `${FIXED},NEW://127.0.0.1:${port}`,
-      "advertised.listeners": "NEW://kafka.example:19092",
-    });
+    const refused = await setConfigs(
+      client,
+      { broker: 1 },
+      {
+        "listeners": `${FIXED},NEW://127.0.0.1:${port}`,
+        "advertised.listeners": "NEW://kafka.example:19092",
+      },
+    );
     assert.equal(refused, null);
     await becomes(() => toldAt(port), "kafka.example:19092");
   }
@@ -144,12 +148,16 @@ Deno.test("a TLS listener can be added at runtime in the same config change as i
   await using node = await startWithThree();
   using client = await WireClient.connect(insideOf(node));
   const port = freePort();
-  const refused = await setConfigs(client, { broker: 1 }, {
-    "listeners": `${FIXED},SSL://127.0.0.1:${port}`,
-    "listener.name.ssl.ssl.keystore.type": "PEM",
-    "listener.name.ssl.ssl.keystore.key": key,
-    "listener.name.ssl.ssl.keystore.certificate.chain": certificate,
-  });
+  const refused = await setConfigs(
+    client,
+    { broker: 1 },
+    {
+      "listeners": `${FIXED},SSL://127.0.0.1:${port}`,
+      "listener.name.ssl.ssl.keystore.type": "PEM",
+      "listener.name.ssl.ssl.keystore.key": key,
+      "listener.name.ssl.ssl.keystore.certificate.chain": certificate,
+    },
+  );
   assert.equal(refused, null);
   const isTrusted = async () => {
     try {

@@ -138,11 +138,10 @@ Deno.test("image: a container warns about plaintext only if it has credentials o
     0,
   ]);
   assert.deepEqual(["10.0.0.7", "kafka.example"].map(named), [1, 1]);
-  assert.deepEqual([warnings({}), warnings({}, false), warnings({ listeners: "SASL_PLAINTEXT://:1" })], [
-    0,
-    1,
-    1,
-  ]);
+  assert.deepEqual(
+    [warnings({}), warnings({}, false), warnings({ listeners: "SASL_PLAINTEXT://:1" })],
+    [0, 1, 1],
+  );
 });
 
 Deno.test("image: HTTP listens on 0.0.0.0 only if the Kafka listeners are open without authentication, and otherwise on loopback", async () => {
@@ -191,12 +190,10 @@ Deno.test("image: the health check script and the Kafka tool commands used in co
     run(`cub kafka-ready -b ${at} 1 60`),
     run("kafka-topics.sh --list --zookeeper zookeeper:2181"),
   ]);
-  assert.deepEqual([listed.output, versions.success, ready.success, refused.success], [
-    "a\nb\nc",
-    true,
-    true,
-    false,
-  ]);
+  assert.deepEqual(
+    [listed.output, versions.success, ready.success, refused.success],
+    ["a\nb\nc", true, true, false],
+  );
   assert.match(described.output, /compact/);
   assert.equal(JSON.parse(described.output)[0].partitions.length, 3);
   assert.deepEqual(broker.stderr.match(/(?<=KAFKA_CREATE_TOPICS.*entry\W+)\w+/g), ["wide", "odd"]);

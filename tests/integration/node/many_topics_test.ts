@@ -86,10 +86,10 @@ test("many topics: one request can create, produce to, fetch or delete all topic
   assert.deepEqual([values.length, ...new Set(values)], [names.length, "abc"]);
 
   const deleted = await client.send(deleteTopics, 5, { topicNames: [...names, "a.b"], timeoutMs: 60_000 });
-  assert.deepEqual([deleted.responses.length, ...codesOf(deleted.responses)], [
-    names.length + 1,
-    ErrorCode.NONE,
-  ]);
+  assert.deepEqual(
+    [deleted.responses.length, ...codesOf(deleted.responses)],
+    [names.length + 1, ErrorCode.NONE],
+  );
   const left = await client.send(metadata, 9, { topics: null });
   assert.deepEqual(left.topics.filter(({ name }) => name!.startsWith("many-")), []);
 });

@@ -137,11 +137,10 @@ Deno.test("cluster upgrade raises feature levels to the highest that the brokers
   assert.equal((await cluster.sendToAny(updateFeatures, { featureUpdates })).errorCode, 0);
   const run = commandsFor(broker);
   const json = async (line: string) => JSON.parse((await run(`${line} -o json`)).stdout);
-  const [group, transaction] = [{ name: "group.version", from: 0, to: 1 }, {
-    name: "transaction.version",
-    from: 0,
-    to: 2,
-  }];
+  const [group, transaction] = [
+    { name: "group.version", from: 0, to: 1 },
+    { name: "transaction.version", from: 0, to: 2 },
+  ];
   await eventually(async () =>
     assert.deepEqual(await json("cluster upgrade --dry-run"), [group, transaction])
   );

@@ -34,9 +34,12 @@ const topicsOf = async ({ admin }: RunningBroker) =>
   (await admin.listTopics()).topics.map(({ name }) => name);
 
 for (
-  const [kind, options] of [["broker", { configs: { listeners: "plaintext://127.0.0.1:0" } }], ["cluster", {
-    brokers: 1,
-  }]] as const
+  const [kind, options] of [
+    ["broker", { configs: { listeners: "plaintext://127.0.0.1:0" } }],
+    ["cluster", {
+      brokers: 1,
+    }],
+  ] as const
 ) {
   Deno.test(`restarting a ${kind} from startBroker keeps its ports and data, and does not recreate a deleted initial topic`, async () => {
     await using broker = await startBroker({ ...options, apply: { topics: { orders: {}, old: {} } } });

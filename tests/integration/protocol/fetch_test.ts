@@ -366,11 +366,10 @@ test(
     // These round trips give the broker time to receive all three requests.
     for (let trip = 0; trip < 5; trip++) await offsetOf(other, { topic }, -1);
     await produceTo(other, { topic }, batch(["3"]));
-    assert.deepEqual([(await waiting).highWatermark, (await laterFetch).highWatermark, await endOffset], [
-      4,
-      4,
-      4,
-    ]);
+    assert.deepEqual(
+      [(await waiting).highWatermark, (await laterFetch).highWatermark, await endOffset],
+      [4, 4, 4],
+    );
   },
 );
 

@@ -258,11 +258,11 @@ test("produce: a batch that exceeds max.message.bytes after recompression to the
   const values = (count: number) =>
     batch(Array.from({ length: count }, () => value), { compression: "gzip" });
   for (
-    const [type, fits, exceeds] of [["uncompressed", 2, 3], ["snappy", 20, 200], [
-      "zstd",
-      200,
-      20_000,
-    ]] as const
+    const [type, fits, exceeds] of [
+      ["uncompressed", 2, 3],
+      ["snappy", 20, 200],
+      ["zstd", 200, 20_000],
+    ] as const
   ) {
     const topic = await topicWith(client, {
       "compression.type": type,

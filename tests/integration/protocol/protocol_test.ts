@@ -129,9 +129,12 @@ test("requests: a request with a null, empty or 1000-character client id is serv
 });
 
 test("requests: unknown tagged fields are skipped (KIP-482)", async (client) => {
-  const request = encodeRequest(metadata, 12, { topics: [], allowAutoTopicCreation: false }, {
-    correlationId: 3,
-  });
+  const request = encodeRequest(
+    metadata,
+    12,
+    { topics: [], allowAutoTopicCreation: false },
+    { correlationId: 3 },
+  );
   // The body ends in its section of tagged fields, which is empty: one of tag 99 with three bytes instead.
   const extended = new Uint8Array(request.length + 5);
   extended.set(request);

@@ -82,11 +82,10 @@ test("regression: CreatePartitions returns a result for each requested topic, in
   const topic = freshTopic();
   await createTopic(client, topic);
   const { results } = await client.send(createPartitions, 2, {
-    topics: [{ name: topic, count: 2, assignments: null }, {
-      name: "no-such-topic",
-      count: 2,
-      assignments: null,
-    }],
+    topics: [
+      { name: topic, count: 2, assignments: null },
+      { name: "no-such-topic", count: 2, assignments: null },
+    ],
     timeoutMs: 10_000,
     validateOnly: false,
   });

@@ -42,15 +42,16 @@ test("repeated names: a group, transaction, config or partition named repeatedly
   const { results } = await client.send(describeConfigs, 4, {
     resources: repeated(configs("retention.ms"), configs("segment.ms")),
   });
-  assert.deepEqual(results.map((one) => one.configs.map(({ name }) => name)), [["retention.ms"], [
-    "segment.ms",
-  ]]);
+  assert.deepEqual(results.map((one) => one.configs.map(({ name }) => name)), [
+    ["retention.ms"],
+    ["segment.ms"],
+  ]);
 
   const { topics } = await client.send(describeProducers, 0, {
-    topics: repeated({ name: topic, partitionIndexes: repeated(0, 1) }, {
-      name: topic,
-      partitionIndexes: [1],
-    }),
+    topics: repeated(
+      { name: topic, partitionIndexes: repeated(0, 1) },
+      { name: topic, partitionIndexes: [1] },
+    ),
   });
   assert.deepEqual(topics.map((one) => one.partitions.map(({ partitionIndex }) => partitionIndex)), [
     [0, 1],

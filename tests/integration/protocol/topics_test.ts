@@ -65,11 +65,10 @@ for (let version = 2; version <= 7; version++) {
 test("create topics: a partition count and replication factor of -1 select the broker's defaults (KIP-464)", async (client) => {
   const name = freshTopic("create");
   const [result] = await create(client, [{ ...plain, name, numPartitions: -1, replicationFactor: -1 }]);
-  assert.deepEqual([result!.errorCode, result!.numPartitions, result!.replicationFactor], [
-    ErrorCode.NONE,
-    1,
-    1,
-  ]);
+  assert.deepEqual(
+    [result!.errorCode, result!.numPartitions, result!.replicationFactor],
+    [ErrorCode.NONE, 1, 1],
+  );
 });
 
 test("create topics: each invalid topic gets its own error, and the others are created", async (client) => {

@@ -175,10 +175,10 @@ Deno.test("permanently deleting a subject is refused and changes nothing if a so
   const plan = await planAction("referred", { version: undefined, permanent: true });
   const outcomes = async (isPreview: boolean) =>
     (await carryOut(null, plan, { isPreview })).map(({ outcome }) => outcome);
-  assert.deepEqual([await outcomes(true), await outcomes(false)], [["refused", "skipped"], [
-    "refused",
-    "skipped",
-  ]]);
+  assert.deepEqual(
+    [await outcomes(true), await outcomes(false)],
+    [["refused", "skipped"], ["refused", "skipped"]],
+  );
   assert.deepEqual((await stateOf("referred")).versions, ["1"]);
 });
 
@@ -212,9 +212,10 @@ Deno.test("a schema import never changes the target subject of an alias, and ref
   const old = { subject: "former", version: 1, id: 950, schema: '"long"', deleted: true };
   const config = { compatibilityLevel: "NONE", alias: "renamed" };
   await carryOut(null, await planImport(registry, [{ ...old, config }]));
-  assert.deepEqual([(await stateOf("renamed")).versions, (await stateOf("former")).versions], [["1"], [
-    "1 deleted",
-  ]]);
+  assert.deepEqual(
+    [(await stateOf("renamed")).versions, (await stateOf("former")).versions],
+    [["1"], ["1 deleted"]],
+  );
   await assert.rejects(
     planImport(registry, [{ ...old, version: 2, id: 951 }]),
     /it is an alias of "renamed"/,

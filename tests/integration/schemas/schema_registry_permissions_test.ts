@@ -124,9 +124,9 @@ Deno.test("schema registry: referencing a subject needs read permission, and lis
   assert.equal((await admin("POST", "/subjects/secret-value/versions", listOf("mine-key"))).status, 200);
   const referrers = "/subjects/mine-key/versions/1/referencedby";
   assert.deepEqual([(await admin("GET", referrers)).body, (await app("GET", referrers)).body], [[2], []]);
-  assert.deepEqual([(await admin("GET", "/contexts")).body, (await app("GET", "/contexts")).body], [[
-    ".",
-    ".hr",
-  ], ["."]]);
+  assert.deepEqual(
+    [(await admin("GET", "/contexts")).body, (await app("GET", "/contexts")).body],
+    [[".", ".hr"], ["."]],
+  );
   assert.equal((await app("POST", "/subjects/mine-value/versions", listOf("mine-key"))).status, 200);
 });

@@ -125,8 +125,7 @@ registryTest(
 registryTest(
   "GET /schemas/ids/{id}?format=ignore_extensions returns a Protobuf schema without custom options and extensions",
   async ({ rest }) => {
-    const text = (option: string, extension: string) =>
-      `syntax = "proto3";
+    const text = (option: string, extension: string) => `syntax = "proto3";
 
 import "google/protobuf/descriptor.proto";
 

@@ -17,11 +17,11 @@ import { kafkaCases, STORAGE_CONFIGS, storageCases } from "../../harness/permiss
 import { probe } from "../../harness/permissions/probe.ts";
 import { startSecuredNodes } from "../../harness/permissions/secured_nodes.ts";
 
-const KINDS = [["Kafka", kafkaCases, {}], ["HTTP", httpCases, {}], [
-  "storage",
-  storageCases,
-  STORAGE_CONFIGS,
-]] as const;
+const KINDS = [
+  ["Kafka", kafkaCases, {}],
+  ["HTTP", httpCases, {}],
+  ["storage", storageCases, STORAGE_CONFIGS],
+] as const;
 
 for (const [protocol, casesOf, configs] of KINDS) {
   Deno.test(`each ${protocol} request with a conditional ACL check is refused or filtered when that permission is denied`, async (t) => {

@@ -64,9 +64,11 @@ Deno.test("group redrive refuses a forged dead-letter record that targets an int
   })
     .map(([key, value]) => ({ key: `__dlq.errors.${key}`, value }));
   await admin.done("POST", "/topics/dlq.forged/produce", { key: "program/mine", value: "1", headers });
-  await nodes.setAcls([[TopicPermission.READ], [TopicPermission.WRITE], [
-    rightTo(AclOperation.ALL, ResourceType.GROUP),
-  ]]);
+  await nodes.setAcls([
+    [TopicPermission.READ],
+    [TopicPermission.WRITE],
+    [rightTo(AclOperation.ALL, ResourceType.GROUP)],
+  ]);
   for (const rest of [nodes.user, admin]) {
     const { detail } = await rest.refused(409, "POST", "/consumer-groups/g/redrive", { body: {} });
     assert.match(detail, /holds the cluster's own state/);

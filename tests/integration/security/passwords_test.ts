@@ -56,10 +56,11 @@ acls: [{ user: guest, operations: read, resources: "topic:mine" }]`;
   const { endOffset, sizeBytes } = await guest.done("GET", "/topics/mine/partitions/0");
   assert.deepEqual([endOffset, sizeBytes], [0, null], "a size that the user may not see is unknown");
   for (
-    const [method, path] of [["DELETE", "/subjects/mine-value"], ["GET", "/subjects/secret-value/versions"], [
-      "PUT",
-      "/config",
-    ]] as const
+    const [method, path] of [
+      ["DELETE", "/subjects/mine-value"],
+      ["GET", "/subjects/secret-value/versions"],
+      ["PUT", "/config"],
+    ] as const
   ) {
     const { status, body } = await guest.ask(method, path, method === "PUT" ? { body: {} } : {});
     assert.deepEqual([status, body.error_code], [403, 40301], path);

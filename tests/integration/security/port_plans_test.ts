@@ -103,11 +103,10 @@ Deno.test("beside listeners that all authenticate, HTTP serves only monitoring w
     body: '{"password":"mine"}',
     headers: { "content-type": "application/json" },
   };
-  assert.deepEqual([
-    await statusOf("/topics"),
-    await statusOf("/subjects"),
-    await statusOf("/users/admin", change),
-  ], [401, 401, 401]);
+  assert.deepEqual(
+    [await statusOf("/topics"), await statusOf("/subjects"), await statusOf("/users/admin", change)],
+    [401, 401, 401],
+  );
   assert.deepEqual([await statusOf("/health"), await statusOf("/metrics")], [200, 200]);
   assert.equal(
     await statusOf("/topics", { headers: { authorization: `Basic ${btoa("admin:admin")}` } }),
@@ -174,10 +173,10 @@ Deno.test("a restarted node never admits the CA that a dynamic config removed, o
   const { key, certificate: cert } = await old.issue("former");
   const getsIn = async (port: number) => {
     try {
-      using client = await WireClient.connect({ host: "127.0.0.1", port }, {
-        caCerts: [current.identity.certificate],
-        identity: { key, cert },
-      });
+      using client = await WireClient.connect(
+        { host: "127.0.0.1", port },
+        { caCerts: [current.identity.certificate], identity: { key, cert } },
+      );
       await client.send(apiVersions, 3, { clientSoftwareName: "former", clientSoftwareVersion: "1" });
       return true;
     } catch {

@@ -105,9 +105,8 @@ async function checkRoutes(
       name,
       params: { broker: "1", partition: "0", ...sample.params },
     };
-    const needsMore = (!orAnyTopic && needs.some(({ resourceType }) =>
-      resourceType === ResourceType.CLUSTER
-    )) ||
+    const needsMore =
+      (!orAnyTopic && needs.some(({ resourceType }) => resourceType === ResourceType.CLUSTER)) ||
       sample.needs?.some(([, resource]) => !resource?.includes("shop."));
     if (needsMore) refused.push({ ...request, status: 403 });
     else await t.step(`${method} ${path}`, () => cluster.withoutDenials(() => call(cluster, request)));

@@ -188,10 +188,10 @@ Deno.test("retention deletes nothing that was just restored, and a run reports w
   await succeed("produce old", "b\nc\nd\n");
   await succeed("topic trim old --before 3");
   const { code, stderr } = await run(`backup create ${url}`);
-  assert.deepEqual([code, stderr], [
-    1,
-    "sluice backup create: the cluster deleted offsets 1 to 2 of old-0 before they could be copied\n",
-  ]);
+  assert.deepEqual(
+    [code, stderr],
+    [1, "sluice backup create: the cluster deleted offsets 1 to 2 of old-0 before they could be copied\n"],
+  );
   await succeed(`backup create ${url}`);
 });
 

@@ -198,11 +198,10 @@ Deno.test("adoption: a broker started on a Kafka 4.3 data directory serves all i
     const start = await offsetOf(client, { topic, partition }, -2);
     counts.set(`${topic}-${partition}`, (await readAll(client, { topic, partition }, start)).length);
   }
-  assert.deepEqual([counts.get("codecs-0"), counts.get("transactions-0"), counts.get("empty-1")], [
-    60,
-    16,
-    0,
-  ]);
+  assert.deepEqual(
+    [counts.get("codecs-0"), counts.get("transactions-0"), counts.get("empty-1")],
+    [60, 16, 0],
+  );
   assert.deepEqual(warningsIn(broker.stderr).filter((one) => !one.includes("ACLs exist but")), []);
 });
 

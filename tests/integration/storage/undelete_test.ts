@@ -274,10 +274,12 @@ Deno.test("a consumer group with members gets its offsets back, and a queue with
   await succeed("topic delete orders");
   const loss = /group "queue" is not moved, because it has members; its offsets were \d+ in partition/;
   for (
-    const [flags, expected] of [[["--dry-run"], 1], [[], 1], [["--force", "--dry-run"], 0], [
-      ["--force"],
-      0,
-    ]] as const
+    const [flags, expected] of [
+      [["--dry-run"], 1],
+      [[], 1],
+      [["--force", "--dry-run"], 0],
+      [["--force"], 0],
+    ] as const
   ) {
     assert.doesNotMatch(await output("topic list"), /orders/);
     const { code, stderr } = await run(["topic", "undelete", "orders", ...flags]);

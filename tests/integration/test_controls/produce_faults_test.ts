@@ -41,20 +41,19 @@ test("in one produce request, only the partitions selected by fault rules fail, 
   const { responses } = await client.send(produce, 13, {
     acks: -1,
     timeoutMs: 10_000,
-    topicData: [{ topicId: ids[0]!, partitionData: data(0, 1) }, {
-      topicId: ids[1]!,
-      partitionData: data(0),
-    }],
+    topicData: [
+      { topicId: ids[0]!, partitionData: data(0, 1) },
+      { topicId: ids[1]!, partitionData: data(0) },
+    ],
   });
   assert.deepEqual(responses.map(({ partitionResponses }) => partitionResponses.map(errorName)), [
     ["NONE", "MESSAGE_TOO_LARGE"],
     ["NOT_ENOUGH_REPLICAS_AFTER_APPEND"],
   ]);
-  assert.deepEqual([await endOf(client, first), await endOf(client, first, 1), await endOf(client, second)], [
-    1,
-    0,
-    1,
-  ]);
+  assert.deepEqual(
+    [await endOf(client, first), await endOf(client, first, 1), await endOf(client, second)],
+    [1, 0, 1],
+  );
   assert.deepEqual(await hits(), [1, 1]);
 });
 

@@ -135,12 +135,15 @@ Deno.test("remote.storage.*: the credential provider is used unless static crede
     storeSettings(BrokerConfig.of(configs)).credentials;
   const { webIdentity, tokenService, container, instanceEndpoint } = sourcesOf(services);
   const { "remote.storage.role.arn": roleArn } = role;
-  assert.deepEqual({ webIdentity, tokenService, container, instanceEndpoint }, {
-    webIdentity: { roleArn, tokenFile: "/token", sessionName: "node-1" },
-    tokenService: { endpoint: "https://sts.example", region: null },
-    container: { url: "http://127.0.0.1/pod", tokenFile: "/container", token: "who" },
-    instanceEndpoint: "http://127.0.0.1",
-  });
+  assert.deepEqual(
+    { webIdentity, tokenService, container, instanceEndpoint },
+    {
+      webIdentity: { roleArn, tokenFile: "/token", sessionName: "node-1" },
+      tokenService: { endpoint: "https://sts.example", region: null },
+      container: { url: "http://127.0.0.1/pod", tokenFile: "/container", token: "who" },
+      instanceEndpoint: "http://127.0.0.1",
+    },
+  );
   const keys = { "remote.storage.access.key.id": "id", "remote.storage.secret.access.key": "secret" };
   const withKeys = sourcesOf({ ...services, ...keys });
   assert.deepEqual([withKeys.webIdentity, withKeys.container, withKeys.instanceEndpoint], [null, null, null]);

@@ -325,11 +325,10 @@ Deno.test("tiered: sluice topic describe and the metrics report a partition's lo
   ]);
   const [{ partitions: [partition] }] = JSON.parse(stdout);
   const { startOffset, localStartOffset, endOffset } = partition;
-  assert.deepEqual({ startOffset, localStartOffset, endOffset }, {
-    startOffset: 0,
-    localStartOffset: 40,
-    endOffset: 50,
-  });
+  assert.deepEqual(
+    { startOffset, localStartOffset, endOffset },
+    { startOffset: 0, localStartOffset: 40, endOffset: 50 },
+  );
   const page = await fetch(`http://${bootstrapOf(node.node.httpAddress!)}/metrics`);
   const samples = parseMetrics(await page.text()).filter(({ labels }) => labels["topic"] === "orders");
   const valueOf = (name: string) => samples.find((one) => one.name === `sluice_partition_${name}`)?.value;

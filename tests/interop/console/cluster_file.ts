@@ -4,8 +4,7 @@ import assert from "node:assert/strict";
 import { commands } from "../../harness/command.ts";
 import { eventually } from "../../harness/eventually.ts";
 
-const file = (partitions: number, password: string) =>
-  `configs: { log.retention.ms: 3d }
+const file = (partitions: number, password: string) => `configs: { log.retention.ms: 3d }
 topics:
   filed: { partitions: ${partitions}, configs: { retention.ms: 7d, min.cleanable.dirty.ratio: 1, cleanup.policy: [compact, delete] } }
 groups: { filed: { configs: { share.auto.offset.reset: earliest } } }

@@ -100,9 +100,12 @@ async function joinBusyGroup(cluster: Cluster): Promise<void> {
   const { memberId, generationId } = joined;
   mustSucceed(
     "sync",
-    await cluster.send(1, syncGroup, { groupId: BUSY_GROUP, memberId, generationId, assignments: [] }, {
-      version: 3,
-    }),
+    await cluster.send(
+      1,
+      syncGroup,
+      { groupId: BUSY_GROUP, memberId, generationId, assignments: [] },
+      { version: 3 },
+    ),
   );
 }
 

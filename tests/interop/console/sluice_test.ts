@@ -60,9 +60,10 @@ requires(BROWSER).test("a dashboard search finds one record among a million", as
   await page.getByLabel("Value contains").fill("Needle");
   await page.getByRole("button", { name: "Search", exact: true }).click();
   await page.getByText("1 match; read all 1,000,000 records").waitFor();
-  assert.deepEqual([await page.locator("td.value").allInnerTexts(), complaints], [[
-    '{"n":7,"state":"needle"}',
-  ], []]);
+  assert.deepEqual(
+    [await page.locator("td.value").allInnerTexts(), complaints],
+    [['{"n":7,"state":"needle"}'], []],
+  );
 
   await page.getByLabel("Value contains").fill("paid");
   await page.getByLabel("Start at").selectOption("earliest");
@@ -104,12 +105,10 @@ requires(BROWSER).test(
     const { page, complaints } = await browser.show();
     const click = (name: string) => page.getByRole("button", { name, exact: true }).click();
     for (
-      const [hash, action, before, after] of [["#/brokers/2", "Drain", 2, 0], [
-        "#/brokers",
-        "Rebalance",
-        0,
-        2,
-      ]] as const
+      const [hash, action, before, after] of [
+        ["#/brokers/2", "Drain", 2, 0],
+        ["#/brokers", "Rebalance", 0, 2],
+      ] as const
     ) {
       await page.goto(`${dashboard.url}/${hash}`);
       await click(action);

@@ -45,15 +45,18 @@ async function fillAndMove(client: WireClient, from: number): Promise<void> {
 
 async function startKafka(name: string, folder: string) {
   const source = fileURLToPath(new URL("FolderStorage.java", import.meta.url));
-  return await startRealKafka({ ...tools!, classPath: await compileJava(source, tools!.classPath) }, {
-    name,
-    properties: {
-      "remote.log.storage.system.enable": "true",
-      "remote.log.storage.manager.class.name": "FolderStorage",
-      "remote.log.metadata.manager.listener.name": "PLAINTEXT",
-      "rsm.config.folder": folder,
+  return await startRealKafka(
+    { ...tools!, classPath: await compileJava(source, tools!.classPath) },
+    {
+      name,
+      properties: {
+        "remote.log.storage.system.enable": "true",
+        "remote.log.storage.manager.class.name": "FolderStorage",
+        "remote.log.metadata.manager.listener.name": "PLAINTEXT",
+        "rsm.config.folder": folder,
+      },
     },
-  });
+  );
 }
 
 requires(KAFKA_TOOLS).test({

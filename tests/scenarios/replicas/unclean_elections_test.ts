@@ -57,9 +57,11 @@ const UNCLEAN_ELECTIONS = {
 
 for (const [how, { copying, isCopyAhead, isElectedDead }] of Object.entries(UNCLEAN_ELECTIONS)) {
   Deno.test(`after an unclean election, all replicas of a compacted log have the same keys and values, including a replica that ${how}`, async () => {
-    const staged = new StagedCluster([["broker"], ["broker"], ["broker"], ["controller"]], {
-      "replica.fetch.max.bytes": 1,
-    }, { lines: 100_000 });
+    const staged = new StagedCluster(
+      [["broker"], ["broker"], ["broker"], ["controller"]],
+      { "replica.fetch.max.bytes": 1 },
+      { lines: 100_000 },
+    );
     await staged.start();
     await staged.createTopic("t", [1, 2, 3], { ...COMPACTED, "unclean.leader.election.enable": "true" });
     const write = async (prefix: string, count: number) => {

@@ -29,9 +29,8 @@ export async function outcomeOf(used: UsedDisks, changes: Changes): Promise<Outc
     return await judge(staged, used);
   } catch (error) {
     const { detail = "" } = staged.world.findings.first ?? {};
-    const isRefusal = detail.includes("UsageError") && [...changes.keys()].some((path) =>
-      detail.includes(parentOf(path))
-    ) &&
+    const isRefusal = detail.includes("UsageError") &&
+      [...changes.keys()].some((path) => detail.includes(parentOf(path))) &&
       /[Rr]estore|delete/.test(detail);
     if (isRefusal) return OUTCOMES[2];
     for (const line of staged.world.scheduler.transcript.lines()) console.log(line);

@@ -178,9 +178,8 @@ export class ClusterWatch {
       const { isDurable, expires, compacts } = this.#clients.topics.promiseOf(topic, topicId);
       if (!expires) this.#tier.look(partition, this.#clients.askedBelow(topic, index), machine.host);
       // An out-of-sync replica may still have records that an unclean election has lost; it truncates them later.
-      const isInSync = topics?.get(topicId)?.partitions[index]?.isr.some((id) =>
-        id === node.plan.id
-      ) === true;
+      const isInSync =
+        topics?.get(topicId)?.partitions[index]?.isr.some((id) => id === node.plan.id) === true;
       // A former leader deletes the records that its successor has deleted (seed 6303775).
       if (expires && isInSync) this.#retention.look(partition, this.#clients.askedBelow(topic, index));
       if (!compacts && (isDurable || isInSync)) {

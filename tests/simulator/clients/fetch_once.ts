@@ -60,14 +60,19 @@ async function fetchFrom(
   }));
   const incremental = sessions?.get(nodeId) ?? new IncrementalFetch();
   sessions?.set(nodeId, incremental);
-  const response = await session.sendOn(connection, fetch, {
-    maxWaitMs,
-    minBytes: 1,
-    maxBytes: maxTotalBytes,
-    rackId,
-    ...incremental.next(topic, wanted),
-    ...(sessions === undefined ? { sessionEpoch: -1 } : {}),
-  }, { timeoutMs: maxWaitMs + 3000 });
+  const response = await session.sendOn(
+    connection,
+    fetch,
+    {
+      maxWaitMs,
+      minBytes: 1,
+      maxBytes: maxTotalBytes,
+      rackId,
+      ...incremental.next(topic, wanted),
+      ...(sessions === undefined ? { sessionEpoch: -1 } : {}),
+    },
+    { timeoutMs: maxWaitMs + 3000 },
+  );
   incremental.onResponse(response);
   const answers = response?.responses[0]?.partitions ?? [];
   const withRecords = answers.filter(({ records }) => (records?.length ?? 0) > 0);

@@ -82,11 +82,12 @@ export class PlainProducer extends SessionClient {
     const since = context.now();
     const { name, id } = topic;
     this.#underWay++;
-    const response = await this.session.sendOn(place.connection, produce, {
-      acks,
-      timeoutMs: 3000,
-      topicData: [{ name, topicId: id, partitionData: data }],
-    }, { noResponse: acks === 0 });
+    const response = await this.session.sendOn(
+      place.connection,
+      produce,
+      { acks, timeoutMs: 3000, topicData: [{ name, topicId: id, partitionData: data }] },
+      { noResponse: acks === 0 },
+    );
     this.#underWay--;
     const answers = response?.responses[0]?.partitionResponses ?? [];
     // Only the leader has a record with acks=1. It is lost with the leader, unless that hands over.

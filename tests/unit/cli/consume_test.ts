@@ -427,10 +427,11 @@ Deno.test("on a terminal, consume escapes control characters in records, but not
   const bytes = encodeUtf8(text);
   const controlling = { ...record, key: bytes, value: bytes, headers: [{ key: text, value: bytes }] };
   for (
-    const [format, expected] of [["%v", "@\n"], ["raw", "@"], [
-      "\\x1b[1m%k %v %h",
-      "\x1b[1m@ @ @=@\n",
-    ]] as const
+    const [format, expected] of [
+      ["%v", "@\n"],
+      ["raw", "@"],
+      ["\\x1b[1m%k %v %h", "\x1b[1m@ @ @=@\n"],
+    ] as const
   ) {
     for (const isTerminal of [true, false]) {
       const output = new ByteWriter();

@@ -168,11 +168,14 @@ export class FakeProcess implements Process {
 }
 
 /** Refuses everything: the commands under test need no disk. */
-const noDisk = new Proxy({}, {
-  get: () => () => {
-    throw new Error("a disk was used");
+const noDisk = new Proxy(
+  {},
+  {
+    get: () => () => {
+      throw new Error("a disk was used");
+    },
   },
-}) as Disk;
+) as Disk;
 
 export function platformWith(network: Network = new MemoryNetwork()): Platform {
   return { clock: runningTime.clock, timers: runningTime, random: systemRandom, disk: noDisk, network };

@@ -91,12 +91,15 @@ Deno.test("merged fetch responses each omit the records of their own aborted tra
   const responseOf = (value: string, isAborted: boolean) => {
     const fromOffset = endOffsetOf(partition);
     append(partition, [value], { producerId: 7, producerEpoch: 0, baseSequence: 0, isTransactional: true });
-    return new FetchedRecords({ topic: "t", partition: 0 }, {
-      records: partition.batches.at(-1)!,
-      fromOffset,
-      highWatermark: 9,
-      abortedTransactions: isAborted ? [{ producerId: 7, firstOffset: fromOffset }] : [],
-    });
+    return new FetchedRecords(
+      { topic: "t", partition: 0 },
+      {
+        records: partition.batches.at(-1)!,
+        fromOffset,
+        highWatermark: 9,
+        abortedTransactions: isAborted ? [{ producerId: 7, firstOffset: fromOffset }] : [],
+      },
+    );
   };
   // Compaction has removed the markers between the responses.
   const [first, ...later] = [false, true, false].map((isAborted) => responseOf("v", isAborted));

@@ -106,11 +106,11 @@ Deno.test("measurement starts after a warm window with deletions, and restarts i
 });
 
 Deno.test("Kafka keeps the threads with the highest throughput or the lowest latency", () => {
-  const trials = [{ network: 3, io: 8, value: 80 }, { network: 2, io: 4, value: 100 }, {
-    network: 1,
-    io: 2,
-    value: 9,
-  }];
+  const trials = [
+    { network: 3, io: 8, value: 80 },
+    { network: 2, io: 4, value: 100 },
+    { network: 1, io: 2, value: 9 },
+  ];
   assert.equal(bestThreads(replicated, trials).network, 2);
   assert.equal(bestThreads(latency, trials).network, 1);
 });

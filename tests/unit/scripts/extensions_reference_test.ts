@@ -19,8 +19,9 @@ Deno.test("the docs check reports a Sluice-specific API, file name, marker or co
 });
 
 Deno.test("a tagged field is listed with its doc comment in the extensions reference, and a missing comment throws", () => {
-  const sourceWith = (comment: string) =>
-    `const teaRequest = message("TeaRequest", { fields: { cups: array("0+", {
+  const sourceWith = (
+    comment: string,
+  ) => `const teaRequest = message("TeaRequest", { fields: { cups: array("0+", {
       size: int32("0+", { tag: 0 }),
       ${comment}
       hasMilk: bool("0+", { tag: OWN_TAGS + 2 }),

@@ -46,11 +46,10 @@ Deno.test("the message generator declares a common struct once as a constant, an
   const structOf = (name: string, type: string): KafkaMessage => ({
     name,
     validVersions: "0",
-    fields: [{ name: "First", type: "Part", versions: "0+" }, {
-      name: "More",
-      type: "[]Part",
-      versions: "0+",
-    }],
+    fields: [
+      { name: "First", type: "Part", versions: "0+" },
+      { name: "More", type: "[]Part", versions: "0+" },
+    ],
     commonStructs: [{ name: "Part", fields: [{ name: "Size", type, versions: "0+" }] }],
   });
   const text = renderMessages([structOf("A", "int32"), structOf("B", "int8")]).replace(/\s+/g, " ");

@@ -51,12 +51,10 @@ const REFUSED: Readonly<Record<string, RegExp>> = {
 
 const all = Object.entries(goldenCases).flatMap(([name, declare]) => [
   { name, declare, how: "", Run: LocalRun },
-  ...(hasTimers(name) ? [] : [{ name, declare, how: " although its tasks always move", Run: MovingRun }, {
-    name,
-    declare,
-    how: " with its stores on disk",
-    Run: DiskRun,
-  }]),
+  ...(hasTimers(name) ? [] : [
+    { name, declare, how: " although its tasks always move", Run: MovingRun },
+    { name, declare, how: " with its stores on disk", Run: DiskRun },
+  ]),
 ]);
 
 for (const { name, declare, how, Run } of all) {
@@ -130,8 +128,9 @@ for (const { name, declare, how, Run } of all) {
   };
   const refusal = REFUSED[name];
   if (refusal === undefined) Deno.test(`${name} gives the records that Kafka Streams gives${how}`, compare);
-  else {Deno.test(`${name} fails instead of giving a wrong result${how}`, () =>
-      assert.rejects(compare, refusal));}
+  else {
+    Deno.test(`${name} fails instead of giving a wrong result${how}`, () => assert.rejects(compare, refusal));
+  }
 }
 
 /** Kafka Streams was recorded without its cache. A changelog needs the last change of each key before a commit. */

@@ -91,9 +91,8 @@ for (const [name, serde, key] of KEYS) {
             for (const store of stores) {
               const found = query(store, { key });
               assert.ok(found.some((one) => [json, bare].includes(shownJson(one.key))), key);
-              const isAlone = query(stores[0], {}).filter((one) =>
-                [json, bare].includes(shownJson(one.key))
-              ).length === 1;
+              const isAlone =
+                query(stores[0], {}).filter((one) => [json, bare].includes(shownJson(one.key))).length === 1;
               if (isAlone) assert.ok(found.some(({ value }) => value === row.value), key);
             }
           }

@@ -253,11 +253,11 @@ export class Membership {
     // partitions until its session times out (KIP-345).
     if (memberId === "" || groupInstanceId !== null) return;
     try {
-      await coordinator.ask(leaveGroup, {
-        groupId,
-        memberId,
-        members: [{ memberId, groupInstanceId, reason }],
-      }, { timeoutMs: LEAVE_TIMEOUT_MS });
+      await coordinator.ask(
+        leaveGroup,
+        { groupId, memberId, members: [{ memberId, groupInstanceId, reason }] },
+        { timeoutMs: LEAVE_TIMEOUT_MS },
+      );
     } catch (error) {
       cluster.options.logger.debug("could not leave the group", { groupId, reason: messageOf(error) });
     }
@@ -272,19 +272,23 @@ export class Membership {
   #sendJoin(callbacks: JoinCallbacks, reason: string | null): Promise<JoinResponse> {
     const { coordinator, options } = this.#parts;
     const { groupId, groupInstanceId, sessionTimeoutMs, rebalanceTimeoutMs } = options;
-    return coordinator.ask(joinGroup, {
-      groupId,
-      groupInstanceId,
-      sessionTimeoutMs,
-      rebalanceTimeoutMs,
-      memberId: this.#memberId,
-      protocolType: CONSUMER_PROTOCOL,
-      protocols: this.#assignors.map((assignor) => ({
-        name: assignor.name,
-        metadata: callbacks.metadataFor(assignor),
-      })),
-      reason,
-    }, { timeoutMs: rebalanceTimeoutMs });
+    return coordinator.ask(
+      joinGroup,
+      {
+        groupId,
+        groupInstanceId,
+        sessionTimeoutMs,
+        rebalanceTimeoutMs,
+        memberId: this.#memberId,
+        protocolType: CONSUMER_PROTOCOL,
+        protocols: this.#assignors.map((assignor) => ({
+          name: assignor.name,
+          metadata: callbacks.metadataFor(assignor),
+        })),
+        reason,
+      },
+      { timeoutMs: rebalanceTimeoutMs },
+    );
   }
 
   /** Handles the response to JoinGroup; returns whether the member is in a new generation. */
@@ -347,18 +351,22 @@ export class Membership {
       ? await callbacks.assign(assignor, members)
       : new Map<string, TopicPartitions>();
     if (response.skipAssignment) await callbacks.watch?.(members);
-    const result = await coordinator.ask(syncGroup, {
-      groupId,
-      groupInstanceId,
-      generationId: response.generationId,
-      memberId: response.memberId,
-      protocolType: CONSUMER_PROTOCOL,
-      protocolName: assignor.name,
-      assignments: [...assignments].map(([memberId, assigned]) => ({
-        memberId,
-        assignment: encodeAssignment(assigned, assignor.dataFor?.(memberId) ?? null),
-      })),
-    }, { timeoutMs: rebalanceTimeoutMs });
+    const result = await coordinator.ask(
+      syncGroup,
+      {
+        groupId,
+        groupInstanceId,
+        generationId: response.generationId,
+        memberId: response.memberId,
+        protocolType: CONSUMER_PROTOCOL,
+        protocolName: assignor.name,
+        assignments: [...assignments].map(([memberId, assigned]) => ({
+          memberId,
+          assignment: encodeAssignment(assigned, assignor.dataFor?.(memberId) ?? null),
+        })),
+      },
+      { timeoutMs: rebalanceTimeoutMs },
+    );
     if (result.errorCode === ErrorCode.NONE) {
       const assigned = this.#readAssignment(result.assignment, assignor);
       return { assignor, isLeader, losses: this.#losses, assigned };
@@ -412,12 +420,11 @@ export class Membership {
     const { groupId, groupInstanceId, sessionTimeoutMs } = options;
     const generationId = this.#generationId;
     try {
-      const { errorCode } = await coordinator.ask(heartbeat, {
-        groupId,
-        groupInstanceId,
-        generationId,
-        memberId: this.#memberId,
-      }, { requestTimeoutMs: sessionTimeoutMs, timeoutMs: 0 });
+      const { errorCode } = await coordinator.ask(
+        heartbeat,
+        { groupId, groupInstanceId, generationId, memberId: this.#memberId },
+        { requestTimeoutMs: sessionTimeoutMs, timeoutMs: 0 },
+      );
       // Ignores the response if the member has joined again meanwhile, because the response then concerns an earlier
       // generation.
       if (this.#timer !== timer || generationId !== this.#generationId) return;

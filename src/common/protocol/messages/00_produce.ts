@@ -52,24 +52,33 @@ export const produceResponse = message("ProduceResponse", {
         baseOffset: int64("0+"),
         logAppendTimeMs: int64("2+", { default: -1 }),
         logStartOffset: int64("5+", { default: -1 }),
-        recordErrors: array("8+", {
-          batchIndex: int32("8+"),
-          batchIndexErrorMessage: string("8+", { nullable: "8+", default: null }),
-        }, { optional: true }),
+        recordErrors: array(
+          "8+",
+          {
+            batchIndex: int32("8+"),
+            batchIndexErrorMessage: string("8+", { nullable: "8+", default: null }),
+          },
+          { optional: true },
+        ),
         errorMessage: string("8+", { nullable: "8+", default: null }),
-        currentLeader: struct("10+", {
-          leaderId: int32("10+", { default: -1 }),
-          leaderEpoch: int32("10+", { default: -1 }),
-        }, { optional: true, tag: 0 }),
+        currentLeader: struct(
+          "10+",
+          { leaderId: int32("10+", { default: -1 }), leaderEpoch: int32("10+", { default: -1 }) },
+          { optional: true, tag: 0 },
+        ),
       }),
     }),
     throttleTimeMs: int32("1+", { default: 0 }),
-    nodeEndpoints: array("10+", {
-      nodeId: int32("10+"),
-      host: string("10+"),
-      port: int32("10+"),
-      rack: string("10+", { nullable: "10+", default: null }),
-    }, { optional: true, tag: 0 }),
+    nodeEndpoints: array(
+      "10+",
+      {
+        nodeId: int32("10+"),
+        host: string("10+"),
+        port: int32("10+"),
+        rack: string("10+", { nullable: "10+", default: null }),
+      },
+      { optional: true, tag: 0 },
+    ),
   },
 });
 

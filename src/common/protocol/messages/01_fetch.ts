@@ -34,10 +34,11 @@ export const fetchRequest = message("FetchRequest", {
   fields: {
     clusterId: string("12+", { nullable: "12+", default: null, tag: 0 }),
     replicaId: int32("0-14", { default: -1 }),
-    replicaState: struct("15+", {
-      replicaId: int32("15+", { default: -1 }),
-      replicaEpoch: int64("15+", { default: -1 }),
-    }, { optional: true, tag: 1 }),
+    replicaState: struct(
+      "15+",
+      { replicaId: int32("15+", { default: -1 }), replicaEpoch: int64("15+", { default: -1 }) },
+      { optional: true, tag: 1 },
+    ),
     maxWaitMs: int32("0+"),
     minBytes: int32("0+"),
     maxBytes: int32("3+", { default: 2147483647 }),
@@ -64,11 +65,15 @@ export const fetchRequest = message("FetchRequest", {
         isDiskBehind: bool("12+", { default: false, tag: OWN_TAGS + 2 }),
       }),
     }),
-    forgottenTopicsData: array("7+", {
-      topic: string("7-12", { default: "" }),
-      topicId: uuid("13+", { default: ZERO_UUID }),
-      partitions: arrayOf(int32, "7+"),
-    }, { optional: true }),
+    forgottenTopicsData: array(
+      "7+",
+      {
+        topic: string("7-12", { default: "" }),
+        topicId: uuid("13+", { default: ZERO_UUID }),
+        partitions: arrayOf(int32, "7+"),
+      },
+      { optional: true },
+    ),
     rackId: string("11+", { default: "" }),
     /** Sluice extension: a node that fetches the metadata log also asks for the keys that sign gossip. */
     wantsGossipKeys: bool("12+", { default: false, tag: OWN_TAGS }),
@@ -97,41 +102,50 @@ export const fetchResponse = message("FetchResponse", {
         highWatermark: int64("0+"),
         lastStableOffset: int64("4+", { default: -1 }),
         logStartOffset: int64("5+", { default: -1 }),
-        divergingEpoch: struct("12+", {
-          epoch: int32("12+", { default: -1 }),
-          endOffset: int64("12+", { default: -1 }),
-        }, { optional: true, tag: 0 }),
-        currentLeader: struct("12+", {
-          leaderId: int32("12+", { default: -1 }),
-          leaderEpoch: int32("12+", { default: -1 }),
-        }, { optional: true, tag: 1 }),
-        snapshotId: struct("12+", {
-          endOffset: int64("0+", { default: -1 }),
-          epoch: int32("0+", { default: -1 }),
-        }, { optional: true, tag: 2 }),
-        abortedTransactions: array("4+", {
-          producerId: long("4+"),
-          firstOffset: int64("4+"),
-        }, { nullable: "4+" }),
+        divergingEpoch: struct(
+          "12+",
+          { epoch: int32("12+", { default: -1 }), endOffset: int64("12+", { default: -1 }) },
+          { optional: true, tag: 0 },
+        ),
+        currentLeader: struct(
+          "12+",
+          { leaderId: int32("12+", { default: -1 }), leaderEpoch: int32("12+", { default: -1 }) },
+          { optional: true, tag: 1 },
+        ),
+        snapshotId: struct(
+          "12+",
+          { endOffset: int64("0+", { default: -1 }), epoch: int32("0+", { default: -1 }) },
+          { optional: true, tag: 2 },
+        ),
+        abortedTransactions: array(
+          "4+",
+          { producerId: long("4+"), firstOffset: int64("4+") },
+          { nullable: "4+" },
+        ),
         preferredReadReplica: int32("11+", { default: -1 }),
         records: records("0+", { nullable: "0+" }),
         /** Sluice extension: how far the log is compacted, for a replica that reads compacted records. */
-        compaction: struct("12+", {
-          compactedTo: int64("12+"),
-          deletionsEnd: int64("12+"),
-        }, { nullable: "12+", default: null, tag: OWN_TAGS }),
+        compaction: struct(
+          "12+",
+          { compactedTo: int64("12+"), deletionsEnd: int64("12+") },
+          { nullable: "12+", default: null, tag: OWN_TAGS },
+        ),
         /** Sluice extension, only for Sluice's client: a KAFKA_STORAGE_ERROR comes from tiered storage. */
         isRemoteFailure: bool("12+", { default: false, tag: OWN_TAGS + 1 }),
         /** Sluice extension: tells a follower that the records have no delayed job. */
         isUndelayed: bool("12+", { default: false, tag: OWN_TAGS + 2 }),
       }),
     }),
-    nodeEndpoints: array("16+", {
-      nodeId: int32("16+"),
-      host: string("16+"),
-      port: int32("16+"),
-      rack: string("16+", { nullable: "16+", default: null }),
-    }, { optional: true, tag: 0 }),
+    nodeEndpoints: array(
+      "16+",
+      {
+        nodeId: int32("16+"),
+        host: string("16+"),
+        port: int32("16+"),
+        rack: string("16+", { nullable: "16+", default: null }),
+      },
+      { optional: true, tag: 0 },
+    ),
     /** Sluice extension: the keys for gossip messages. Nodes sign with the first key and accept all keys. */
     gossipKeys: arrayOf(bytes, "12+", { optional: true, tag: OWN_TAGS }),
     /** Sluice extension: the responding replica's log end offset for a repair fetch; -1 for other fetches. */
@@ -145,15 +159,17 @@ export const fetchResponse = message("FetchResponse", {
     /** For a repair fetch: the responding replica lacks records, and nobody has accepted their loss. */
     lacksRecords: bool("12+", { default: false, tag: OWN_TAGS + 6 }),
     /** For a repair fetch with `leavingId`: the offsets whose loss an operator has accepted. */
-    acceptedLosses: array("12+", {
-      from: int64("12+"),
-      to: int64("12+"),
-    }, { nullable: "12+", default: null, tag: OWN_TAGS + 7 }),
+    acceptedLosses: array(
+      "12+",
+      { from: int64("12+"), to: int64("12+") },
+      { nullable: "12+", default: null, tag: OWN_TAGS + 7 },
+    ),
     /** For a repair fetch: the leader epochs in the responding replica's log. */
-    epochs: array("12+", {
-      epoch: int32("12+"),
-      startOffset: int64("12+"),
-    }, { nullable: "12+", default: null, tag: OWN_TAGS + 3 }),
+    epochs: array(
+      "12+",
+      { epoch: int32("12+"), startOffset: int64("12+") },
+      { nullable: "12+", default: null, tag: OWN_TAGS + 3 },
+    ),
   },
 });
 

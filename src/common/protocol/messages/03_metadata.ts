@@ -26,10 +26,11 @@ export const metadataRequest = message("MetadataRequest", {
   versions: "0-13",
   flexible: "9+",
   fields: {
-    topics: array("0+", {
-      topicId: uuid("10+", { default: ZERO_UUID }),
-      name: string("0+", { nullable: "10+" }),
-    }, { nullable: "1+" }),
+    topics: array(
+      "0+",
+      { topicId: uuid("10+", { default: ZERO_UUID }), name: string("0+", { nullable: "10+" }) },
+      { nullable: "1+" },
+    ),
     allowAutoTopicCreation: bool("4+", { default: true }),
     includeClusterAuthorizedOperations: bool("8-10", { default: false }),
     includeTopicAuthorizedOperations: bool("8+", { default: false }),

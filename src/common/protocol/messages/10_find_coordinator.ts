@@ -35,14 +35,18 @@ export const findCoordinatorResponse = message("FindCoordinatorResponse", {
     nodeId: int32("0-3", { default: 0 }),
     host: string("0-3", { default: "" }),
     port: int32("0-3", { default: 0 }),
-    coordinators: array("4+", {
-      key: string("4+"),
-      nodeId: int32("4+"),
-      host: string("4+"),
-      port: int32("4+"),
-      errorCode: int16("4+"),
-      errorMessage: string("4+", { nullable: "4+" }),
-    }, { optional: true }),
+    coordinators: array(
+      "4+",
+      {
+        key: string("4+"),
+        nodeId: int32("4+"),
+        host: string("4+"),
+        port: int32("4+"),
+        errorCode: int16("4+"),
+        errorMessage: string("4+", { nullable: "4+" }),
+      },
+      { optional: true },
+    ),
   },
 });
 

@@ -10,11 +10,15 @@ export const leaveGroupRequest = message("LeaveGroupRequest", {
   fields: {
     groupId: string("0+"),
     memberId: string("0-2", { default: "" }),
-    members: array("3+", {
-      memberId: string("3+"),
-      groupInstanceId: string("3+", { nullable: "3+", default: null }),
-      reason: string("5+", { nullable: "5+", default: null }),
-    }, { optional: true }),
+    members: array(
+      "3+",
+      {
+        memberId: string("3+"),
+        groupInstanceId: string("3+", { nullable: "3+", default: null }),
+        reason: string("5+", { nullable: "5+", default: null }),
+      },
+      { optional: true },
+    ),
   },
 });
 
@@ -24,11 +28,11 @@ export const leaveGroupResponse = message("LeaveGroupResponse", {
   fields: {
     throttleTimeMs: int32("1+", { default: 0 }),
     errorCode: int16("0+"),
-    members: array("3+", {
-      memberId: string("3+"),
-      groupInstanceId: string("3+", { nullable: "3+" }),
-      errorCode: int16("3+"),
-    }, { optional: true }),
+    members: array(
+      "3+",
+      { memberId: string("3+"), groupInstanceId: string("3+", { nullable: "3+" }), errorCode: int16("3+") },
+      { optional: true },
+    ),
   },
 });
 

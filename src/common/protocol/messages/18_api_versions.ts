@@ -47,17 +47,17 @@ export const apiVersionsResponse = message("ApiVersionsResponse", {
       maxVersion: int16("0+"),
     }),
     throttleTimeMs: int32("1+", { default: 0 }),
-    supportedFeatures: array("3+", {
-      name: string("3+"),
-      minVersion: int16("3+"),
-      maxVersion: int16("3+"),
-    }, { optional: true, tag: 0 }),
+    supportedFeatures: array(
+      "3+",
+      { name: string("3+"), minVersion: int16("3+"), maxVersion: int16("3+") },
+      { optional: true, tag: 0 },
+    ),
     finalizedFeaturesEpoch: int64("3+", { default: -1, tag: 1 }),
-    finalizedFeatures: array("3+", {
-      name: string("3+"),
-      maxVersionLevel: int16("3+"),
-      minVersionLevel: int16("3+"),
-    }, { optional: true, tag: 2 }),
+    finalizedFeatures: array(
+      "3+",
+      { name: string("3+"), maxVersionLevel: int16("3+"), minVersionLevel: int16("3+") },
+      { optional: true, tag: 2 },
+    ),
     zkMigrationReady: bool("3+", { default: false, tag: 3 }),
     /** Sluice extension: why the node does not serve clients yet; empty if it does. */
     unavailableReason: string("3+", { default: "", tag: OWN_TAGS }),

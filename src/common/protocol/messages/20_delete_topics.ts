@@ -20,10 +20,11 @@ export const deleteTopicsRequest = message("DeleteTopicsRequest", {
   versions: "1-6",
   flexible: "4+",
   fields: {
-    topics: array("6+", {
-      name: string("6+", { nullable: "6+", default: null }),
-      topicId: uuid("6+"),
-    }, { optional: true }),
+    topics: array(
+      "6+",
+      { name: string("6+", { nullable: "6+", default: null }), topicId: uuid("6+") },
+      { optional: true },
+    ),
     topicNames: arrayOf(string, "0-5", { optional: true }),
     timeoutMs: int32("0+"),
   },

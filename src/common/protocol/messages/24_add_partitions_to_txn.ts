@@ -37,13 +37,17 @@ export const addPartitionsToTxnRequest = message("AddPartitionsToTxnRequest", {
   versions: "0-5",
   flexible: "3+",
   fields: {
-    transactions: array("4+", {
-      transactionalId: string("4+"),
-      producerId: long("4+"),
-      producerEpoch: int16("4+"),
-      verifyOnly: bool("4+", { default: false }),
-      topics: array("4+", addPartitionsToTxnTopic),
-    }, { optional: true }),
+    transactions: array(
+      "4+",
+      {
+        transactionalId: string("4+"),
+        producerId: long("4+"),
+        producerEpoch: int16("4+"),
+        verifyOnly: bool("4+", { default: false }),
+        topics: array("4+", addPartitionsToTxnTopic),
+      },
+      { optional: true },
+    ),
     v3AndBelowTransactionalId: string("0-3", { default: "" }),
     v3AndBelowProducerId: long("0-3", { default: 0 }),
     v3AndBelowProducerEpoch: int16("0-3", { default: 0 }),
@@ -57,10 +61,11 @@ export const addPartitionsToTxnResponse = message("AddPartitionsToTxnResponse", 
   fields: {
     throttleTimeMs: int32("0+", { default: 0 }),
     errorCode: int16("4+", { default: 0 }),
-    resultsByTransaction: array("4+", {
-      transactionalId: string("4+"),
-      topicResults: array("4+", addPartitionsToTxnTopicResult),
-    }, { optional: true }),
+    resultsByTransaction: array(
+      "4+",
+      { transactionalId: string("4+"), topicResults: array("4+", addPartitionsToTxnTopicResult) },
+      { optional: true },
+    ),
     resultsByTopicV3AndBelow: array("0-3", addPartitionsToTxnTopicResult, { optional: true }),
   },
 });

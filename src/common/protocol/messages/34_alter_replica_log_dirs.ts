@@ -27,10 +27,11 @@ export const alterReplicaLogDirsRequest = message("AlterReplicaLogDirsRequest", 
       }),
     }),
     /** Sluice extension: the partitions whose missing records an operator accepts as lost. */
-    acceptedLosses: array("2+", {
-      name: string("2+"),
-      partitions: arrayOf(int32, "2+"),
-    }, { optional: true, tag: OWN_TAGS }),
+    acceptedLosses: array(
+      "2+",
+      { name: string("2+"), partitions: arrayOf(int32, "2+") },
+      { optional: true, tag: OWN_TAGS },
+    ),
   },
 });
 

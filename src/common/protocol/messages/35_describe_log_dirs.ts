@@ -26,10 +26,7 @@ export const describeLogDirsRequest = message("DescribeLogDirsRequest", {
   versions: "1-5",
   flexible: "2+",
   fields: {
-    topics: array("0+", {
-      topic: string("0+"),
-      partitions: arrayOf(int32, "0+"),
-    }, { nullable: "0+" }),
+    topics: array("0+", { topic: string("0+"), partitions: arrayOf(int32, "0+") }, { nullable: "0+" }),
     /** Sluice extension: asks for storage details of each replica, such as its segment count and offsets. */
     storage: bool("2+", { tag: OWN_TAGS }),
     /** Asks for the stray folders of each log directory: folders with logs that no partition uses. */
@@ -39,22 +36,23 @@ export const describeLogDirsRequest = message("DescribeLogDirsRequest", {
     /** The client can do without the response, so a refusal is not logged as a denial. */
     isOptional: bool("2+", { tag: OWN_TAGS + 12 }),
     /** Asks for `deletion`, if these partitions lost the records before `offset`. */
-    trims: array("2+", {
-      topic: string("2+"),
-      partition: int32("2+"),
-      offset: int64("2+"),
-    }, { optional: true, tag: OWN_TAGS + 15 }),
+    trims: array(
+      "2+",
+      { topic: string("2+"), partition: int32("2+"), offset: int64("2+") },
+      { optional: true, tag: OWN_TAGS + 15 },
+    ),
     /** Asks for `deletion` by retention, if these topics also had these limits, where -1 is no limit. */
-    limits: array("2+", {
-      topic: string("2+"),
-      retentionMs: int64("2+"),
-      retentionBytes: int64("2+"),
-    }, { nullable: "2+", default: null, tag: OWN_TAGS + 16 }),
+    limits: array(
+      "2+",
+      { topic: string("2+"), retentionMs: int64("2+"), retentionBytes: int64("2+") },
+      { nullable: "2+", default: null, tag: OWN_TAGS + 16 },
+    ),
     /** With `limits`: a planned percentage of a disk for a topic, or with an empty name for the broker. */
-    diskLimit: struct("2+", {
-      topic: string("2+"),
-      percent: float64("2+"),
-    }, { nullable: "2+", default: null, tag: OWN_TAGS + 14 }),
+    diskLimit: struct(
+      "2+",
+      { topic: string("2+"), percent: float64("2+") },
+      { nullable: "2+", default: null, tag: OWN_TAGS + 14 },
+    ),
   },
 });
 
@@ -75,21 +73,29 @@ export const describeLogDirsResponse = message("DescribeLogDirsResponse", {
           offsetLag: int64("0+"),
           isFutureKey: bool("0+"),
           /** What `trims` or `limits` of the request would delete now: the records before `offset`. */
-          deletion: struct("2+", {
-            offset: int64("2+"),
-            sizeBytes: int64("2+"),
-            firstMs: int64("2+"),
-            newestMs: int64("2+"),
-            /** Whether these records were too many to search for delayed jobs, which would stay. */
-            isUnsearched: bool("2+"),
-            /** The job that keeps records beyond the config `limit`. A delayed job may have no group. */
-            held: struct("2+", {
+          deletion: struct(
+            "2+",
+            {
               offset: int64("2+"),
-              groupId: string("2+", { nullable: "2+" }),
-              limit: string("2+"),
-              isUnknown: bool("2+"),
-            }, { nullable: "2+" }),
-          }, { nullable: "2+", default: null, tag: OWN_TAGS + 13 }),
+              sizeBytes: int64("2+"),
+              firstMs: int64("2+"),
+              newestMs: int64("2+"),
+              /** Whether these records were too many to search for delayed jobs, which would stay. */
+              isUnsearched: bool("2+"),
+              /** The job that keeps records beyond the config `limit`. A delayed job may have no group. */
+              held: struct(
+                "2+",
+                {
+                  offset: int64("2+"),
+                  groupId: string("2+", { nullable: "2+" }),
+                  limit: string("2+"),
+                  isUnknown: bool("2+"),
+                },
+                { nullable: "2+" },
+              ),
+            },
+            { nullable: "2+", default: null, tag: OWN_TAGS + 13 },
+          ),
           /** The number of segments, if the request sets `storage`. */
           segmentCount: int32("2+", { tag: OWN_TAGS, default: -1 }),
           /** The replica's log start offset, if the request sets `storage`. */
@@ -113,11 +119,11 @@ export const describeLogDirsResponse = message("DescribeLogDirsResponse", {
           /** Why the log is offline; empty when it is not. */
           logFailure: string("2+", { default: "", tag: OWN_TAGS + 11 }),
           /** The offsets that the replica lacks: they wait for a repair, or no copy exists. */
-          damage: array("2+", {
-            startOffset: int64("2+"),
-            endOffset: int64("2+"),
-            isLost: bool("2+"),
-          }, { optional: true, tag: OWN_TAGS + 9 }),
+          damage: array(
+            "2+",
+            { startOffset: int64("2+"), endOffset: int64("2+"), isLost: bool("2+") },
+            { optional: true, tag: OWN_TAGS + 9 },
+          ),
         }),
       }),
       totalBytes: int64("4+", { default: -1 }),
@@ -130,18 +136,18 @@ export const describeLogDirsResponse = message("DescribeLogDirsResponse", {
       /** On request: the folders with logs that no partition uses. */
       strays: arrayOf(string, "2+", { optional: true, tag: OWN_TAGS + 9 }),
       /** If the request sets `storage`: the replicas whose logs cannot be opened. */
-      unopened: array("2+", {
-        topic: string("2+"),
-        partition: int32("2+"),
-        reason: string("2+"),
-      }, { optional: true, tag: OWN_TAGS + 2 }),
+      unopened: array(
+        "2+",
+        { topic: string("2+"), partition: int32("2+"), reason: string("2+") },
+        { optional: true, tag: OWN_TAGS + 2 },
+      ),
     }),
     /** Sluice extension, on request: what the health checks and metrics of the node add to `sluice doctor`. */
-    findings: array("2+", {
-      status: string("2+"),
-      check: string("2+"),
-      detail: string("2+"),
-    }, { optional: true, tag: OWN_TAGS + 10 }),
+    findings: array(
+      "2+",
+      { status: string("2+"), check: string("2+"), detail: string("2+") },
+      { optional: true, tag: OWN_TAGS + 10 },
+    ),
     /** Sluice extension: the broker's time in Unix milliseconds if the request sets `storage`; otherwise 0. */
     clockMs: int64("2+", { tag: OWN_TAGS }),
     /** The broker's version and commit if the request sets `storage`; otherwise empty. */

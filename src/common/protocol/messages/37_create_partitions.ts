@@ -22,9 +22,7 @@ export const createPartitionsRequest = message("CreatePartitionsRequest", {
     topics: array("0+", {
       name: string("0+"),
       count: int32("0+"),
-      assignments: array("0+", {
-        brokerIds: arrayOf(int32, "0+"),
-      }, { nullable: "0+" }),
+      assignments: array("0+", { brokerIds: arrayOf(int32, "0+") }, { nullable: "0+" }),
     }),
     timeoutMs: int32("0+"),
     validateOnly: bool("0+"),

@@ -19,10 +19,7 @@ export const describeDelegationTokenRequest = message("DescribeDelegationTokenRe
   versions: "1-3",
   flexible: "2+",
   fields: {
-    owners: array("0+", {
-      principalType: string("0+"),
-      principalName: string("0+"),
-    }, { nullable: "0+" }),
+    owners: array("0+", { principalType: string("0+"), principalName: string("0+") }, { nullable: "0+" }),
   },
 });
 

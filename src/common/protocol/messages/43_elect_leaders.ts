@@ -20,10 +20,11 @@ export const electLeadersRequest = message("ElectLeadersRequest", {
   flexible: "2+",
   fields: {
     electionType: int8("1+", { default: 0 }),
-    topicPartitions: array("0+", {
-      topic: string("0+"),
-      partitions: arrayOf(int32, "0+"),
-    }, { nullable: "0+" }),
+    topicPartitions: array(
+      "0+",
+      { topic: string("0+"), partitions: arrayOf(int32, "0+") },
+      { nullable: "0+" },
+    ),
     timeoutMs: int32("0+", { default: 60000 }),
   },
 });

@@ -19,10 +19,11 @@ export const listPartitionReassignmentsRequest = message("ListPartitionReassignm
   flexible: "0+",
   fields: {
     timeoutMs: int32("0+", { default: 60000 }),
-    topics: array("0+", {
-      name: string("0+"),
-      partitionIndexes: arrayOf(int32, "0+"),
-    }, { nullable: "0+", default: null }),
+    topics: array(
+      "0+",
+      { name: string("0+"), partitionIndexes: arrayOf(int32, "0+") },
+      { nullable: "0+", default: null },
+    ),
   },
 });
 

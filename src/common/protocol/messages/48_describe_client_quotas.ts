@@ -39,28 +39,36 @@ export const describeClientQuotasResponse = message("DescribeClientQuotasRespons
     throttleTimeMs: int32("0+", { default: 0 }),
     errorCode: int16("0+"),
     errorMessage: string("0+", { nullable: "0+" }),
-    entries: array("0+", {
-      entity: array("0+", {
-        entityType: string("0+"),
-        entityName: string("0+", { nullable: "0+" }),
-      }),
-      values: array("0+", {
-        key: string("0+"),
-        value: float64("0+"),
-      }),
-    }, { nullable: "0+" }),
+    entries: array(
+      "0+",
+      {
+        entity: array("0+", {
+          entityType: string("0+"),
+          entityName: string("0+", { nullable: "0+" }),
+        }),
+        values: array("0+", {
+          key: string("0+"),
+          value: float64("0+"),
+        }),
+      },
+      { nullable: "0+" },
+    ),
     /** Sluice extension: the users, client ids or addresses that have used a limit on this broker lately. */
-    uses: array("1+", {
-      /** The position of the quota in `entries`, and the name of the limit. */
-      entry: int32("1+"),
-      key: string("1+"),
-      user: string("1+", { nullable: "1+" }),
-      clientId: string("1+", { nullable: "1+" }),
-      ip: string("1+", { nullable: "1+" }),
-      /** In the unit of the limit; -1 if the broker does not measure it. */
-      rate: float64("1+"),
-      isThrottled: bool("1+"),
-    }, { nullable: "1+", default: null, tag: OWN_TAGS }),
+    uses: array(
+      "1+",
+      {
+        /** The position of the quota in `entries`, and the name of the limit. */
+        entry: int32("1+"),
+        key: string("1+"),
+        user: string("1+", { nullable: "1+" }),
+        clientId: string("1+", { nullable: "1+" }),
+        ip: string("1+", { nullable: "1+" }),
+        /** In the unit of the limit; -1 if the broker does not measure it. */
+        rate: float64("1+"),
+        isThrottled: bool("1+"),
+      },
+      { nullable: "1+", default: null, tag: OWN_TAGS },
+    ),
   },
 });
 

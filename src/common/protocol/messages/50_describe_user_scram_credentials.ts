@@ -21,9 +21,7 @@ export const describeUserScramCredentialsRequest = message("DescribeUserScramCre
   versions: "0",
   flexible: "0+",
   fields: {
-    users: array("0+", {
-      name: string("0+"),
-    }, { nullable: "0+" }),
+    users: array("0+", { name: string("0+") }, { nullable: "0+" }),
     /** Asks for `salt` and `hasKey`, which need ALTER on the cluster. An empty key gets only the salts. */
     storedKey: bytes("0+", { nullable: "0+", default: null, tag: OWN_TAGS }),
   },

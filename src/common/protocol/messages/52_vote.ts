@@ -58,11 +58,11 @@ export const voteResponse = message("VoteResponse", {
         voteGranted: bool("0+"),
       }),
     }),
-    nodeEndpoints: array("1+", {
-      nodeId: int32("1+"),
-      host: string("1+"),
-      port: uint16("1+"),
-    }, { optional: true, tag: 0 }),
+    nodeEndpoints: array(
+      "1+",
+      { nodeId: int32("1+"), host: string("1+"), port: uint16("1+") },
+      { optional: true, tag: 0 },
+    ),
   },
 });
 

@@ -31,11 +31,11 @@ export const beginQuorumEpochRequest = message("BeginQuorumEpochRequest", {
         leaderEpoch: int32("0+"),
       }),
     }),
-    leaderEndpoints: array("1+", {
-      name: string("1+"),
-      host: string("1+"),
-      port: uint16("1+"),
-    }, { optional: true }),
+    leaderEndpoints: array(
+      "1+",
+      { name: string("1+"), host: string("1+"), port: uint16("1+") },
+      { optional: true },
+    ),
   },
 });
 
@@ -53,11 +53,11 @@ export const beginQuorumEpochResponse = message("BeginQuorumEpochResponse", {
         leaderEpoch: int32("0+"),
       }),
     }),
-    nodeEndpoints: array("1+", {
-      nodeId: int32("1+"),
-      host: string("1+"),
-      port: uint16("1+"),
-    }, { optional: true, tag: 0 }),
+    nodeEndpoints: array(
+      "1+",
+      { nodeId: int32("1+"), host: string("1+"), port: uint16("1+") },
+      { optional: true, tag: 0 },
+    ),
   },
 });
 

@@ -28,17 +28,18 @@ export const endQuorumEpochRequest = message("EndQuorumEpochRequest", {
         leaderId: int32("0+"),
         leaderEpoch: int32("0+"),
         preferredSuccessors: arrayOf(int32, "0", { optional: true }),
-        preferredCandidates: array("1+", {
-          candidateId: int32("1+"),
-          candidateDirectoryId: uuid("1+"),
-        }, { optional: true }),
+        preferredCandidates: array(
+          "1+",
+          { candidateId: int32("1+"), candidateDirectoryId: uuid("1+") },
+          { optional: true },
+        ),
       }),
     }),
-    leaderEndpoints: array("1+", {
-      name: string("1+"),
-      host: string("1+"),
-      port: uint16("1+"),
-    }, { optional: true }),
+    leaderEndpoints: array(
+      "1+",
+      { name: string("1+"), host: string("1+"), port: uint16("1+") },
+      { optional: true },
+    ),
   },
 });
 
@@ -56,11 +57,11 @@ export const endQuorumEpochResponse = message("EndQuorumEpochResponse", {
         leaderEpoch: int32("0+"),
       }),
     }),
-    nodeEndpoints: array("1+", {
-      nodeId: int32("1+"),
-      host: string("1+"),
-      port: uint16("1+"),
-    }, { optional: true, tag: 0 }),
+    nodeEndpoints: array(
+      "1+",
+      { nodeId: int32("1+"), host: string("1+"), port: uint16("1+") },
+      { optional: true, tag: 0 },
+    ),
   },
 });
 

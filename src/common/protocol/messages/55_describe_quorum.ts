@@ -61,14 +61,18 @@ export const describeQuorumResponse = message("DescribeQuorumResponse", {
         observers: array("0+", replicaState),
       }),
     }),
-    nodes: array("2+", {
-      nodeId: int32("2+"),
-      listeners: array("2+", {
-        name: string("2+"),
-        host: string("2+"),
-        port: uint16("2+"),
-      }),
-    }, { optional: true }),
+    nodes: array(
+      "2+",
+      {
+        nodeId: int32("2+"),
+        listeners: array("2+", {
+          name: string("2+"),
+          host: string("2+"),
+          port: uint16("2+"),
+        }),
+      },
+      { optional: true },
+    ),
   },
 });
 

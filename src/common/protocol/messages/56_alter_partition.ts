@@ -30,17 +30,19 @@ export const alterPartitionRequest = message("AlterPartitionRequest", {
         partitionIndex: int32("0+"),
         leaderEpoch: int32("0+"),
         newIsr: arrayOf(int32, "0-2", { optional: true }),
-        newIsrWithEpochs: array("3+", {
-          brokerId: int32("3+"),
-          brokerEpoch: int64("3+", { default: -1 }),
-        }, { optional: true }),
+        newIsrWithEpochs: array(
+          "3+",
+          { brokerId: int32("3+"), brokerEpoch: int64("3+", { default: -1 }) },
+          { optional: true },
+        ),
         leaderRecoveryState: int8("1+", { default: 0 }),
         partitionEpoch: int32("0+"),
         /** Sluice extension: a leader's log start offset, and the leader epoch at that offset; null for no news. */
-        logStart: struct("0+", {
-          offset: int64("0+"),
-          leaderEpoch: int32("0+"),
-        }, { nullable: "0+", default: null, tag: OWN_TAGS }),
+        logStart: struct(
+          "0+",
+          { offset: int64("0+"), leaderEpoch: int32("0+") },
+          { nullable: "0+", default: null, tag: OWN_TAGS },
+        ),
         /** Sluice extension: the offset below which the reset of a test cluster removes all records; 0 for no news. */
         resetOffset: int64("0+", { tag: OWN_TAGS + 1 }),
       }),

@@ -37,11 +37,11 @@ export const updateFeaturesResponse = message("UpdateFeaturesResponse", {
     throttleTimeMs: int32("0+", { default: 0 }),
     errorCode: int16("0+"),
     errorMessage: string("0+", { nullable: "0+" }),
-    results: array("0-1", {
-      feature: string("0+"),
-      errorCode: int16("0+"),
-      errorMessage: string("0+", { nullable: "0+" }),
-    }, { optional: true }),
+    results: array(
+      "0-1",
+      { feature: string("0+"), errorCode: int16("0+"), errorMessage: string("0+", { nullable: "0+" }) },
+      { optional: true },
+    ),
   },
 });
 

@@ -57,20 +57,17 @@ export const fetchSnapshotResponse = message("FetchSnapshotResponse", {
           endOffset: int64("0+"),
           epoch: int32("0+"),
         }),
-        currentLeader: struct("0+", {
-          leaderId: int32("0+"),
-          leaderEpoch: int32("0+"),
-        }, { tag: 0 }),
+        currentLeader: struct("0+", { leaderId: int32("0+"), leaderEpoch: int32("0+") }, { tag: 0 }),
         size: int64("0+"),
         position: int64("0+"),
         unalignedRecords: records("0+"),
       }),
     }),
-    nodeEndpoints: array("1+", {
-      nodeId: int32("1+"),
-      host: string("1+"),
-      port: uint16("1+"),
-    }, { optional: true, tag: 0 }),
+    nodeEndpoints: array(
+      "1+",
+      { nodeId: int32("1+"), host: string("1+"), port: uint16("1+") },
+      { optional: true, tag: 0 },
+    ),
   },
 });
 

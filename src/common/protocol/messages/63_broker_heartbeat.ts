@@ -37,31 +37,40 @@ export const brokerHeartbeatRequest = message("BrokerHeartbeatRequest", {
     /** Directories on slow disks: other brokers should lead their partitions. */
     slowLogDirs: arrayOf(uuid, "0+", { optional: true, tag: OWN_TAGS + 1 }),
     /** The size and traffic of each partition that the broker leads. Sent only if the controller asks. */
-    loads: array("0+", {
-      topicId: uuid("0+"),
-      partitions: array("0+", {
-        partitionIndex: int32("0+"),
-        sizeBytes: int64("0+"),
-        /** The leader's traffic in both directions. */
-        bytesPerSecond: int64("0+"),
-      }),
-    }, { nullable: "0+", default: null, tag: OWN_TAGS + 2 }),
+    loads: array(
+      "0+",
+      {
+        topicId: uuid("0+"),
+        partitions: array("0+", {
+          partitionIndex: int32("0+"),
+          sizeBytes: int64("0+"),
+          /** The leader's traffic in both directions. */
+          bytesPerSecond: int64("0+"),
+        }),
+      },
+      { nullable: "0+", default: null, tag: OWN_TAGS + 2 },
+    ),
     /** Sluice extension: true if the broker sends a heartbeat as soon as it has applied a change of a topic. */
     confirmsChanges: bool("0+", { tag: OWN_TAGS + 3 }),
     /** Controller terms saved for tiered storage but missing from the metadata; null without tiered storage. */
     storeTerms: arrayOf(string, "0+", { nullable: "0+", default: null, tag: OWN_TAGS + 7 }),
     /** The broker's defaults of the topic configs that decide which records it keeps. */
-    topicDefaults: array("0+", {
-      name: string("0+"),
-      value: string("0+"),
-    }, { nullable: "0+", default: null, tag: OWN_TAGS + 8 }),
+    topicDefaults: array(
+      "0+",
+      { name: string("0+"), value: string("0+") },
+      { nullable: "0+", default: null, tag: OWN_TAGS + 8 },
+    ),
     /** The size of the disk of each working log directory. Sent together with `loads`. */
-    disks: array("0+", {
-      directoryId: uuid("0+"),
-      totalBytes: int64("0+"),
-      /** The free bytes beyond the reserve; -1 if unknown. */
-      roomBytes: int64("0+", { tag: OWN_TAGS, default: -1 }),
-    }, { nullable: "0+", default: null, tag: OWN_TAGS + 9 }),
+    disks: array(
+      "0+",
+      {
+        directoryId: uuid("0+"),
+        totalBytes: int64("0+"),
+        /** The free bytes beyond the reserve; -1 if unknown. */
+        roomBytes: int64("0+", { tag: OWN_TAGS, default: -1 }),
+      },
+      { nullable: "0+", default: null, tag: OWN_TAGS + 9 },
+    ),
     /** The brokers that this broker has failed to connect to as a follower, and still cannot reach. */
     unreachableBrokers: arrayOf(int32, "0+", { optional: true, tag: OWN_TAGS + 10 }),
   },

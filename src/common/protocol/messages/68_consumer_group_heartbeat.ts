@@ -34,10 +34,11 @@ export const consumerGroupHeartbeatRequest = message("ConsumerGroupHeartbeatRequ
     subscribedTopicNames: arrayOf(string, "0+", { nullable: "0+", default: null }),
     subscribedTopicRegex: string("1+", { nullable: "1+", default: null }),
     serverAssignor: string("0+", { nullable: "0+", default: null }),
-    topicPartitions: array("0+", {
-      topicId: uuid("0+"),
-      partitions: arrayOf(int32, "0+"),
-    }, { nullable: "0+", default: null }),
+    topicPartitions: array(
+      "0+",
+      { topicId: uuid("0+"), partitions: arrayOf(int32, "0+") },
+      { nullable: "0+", default: null },
+    ),
   },
 });
 
@@ -51,9 +52,11 @@ export const consumerGroupHeartbeatResponse = message("ConsumerGroupHeartbeatRes
     memberId: string("0+", { nullable: "0+", default: null }),
     memberEpoch: int32("0+"),
     heartbeatIntervalMs: int32("0+"),
-    assignment: struct("0+", {
-      topicPartitions: array("0+", topicPartitions),
-    }, { nullable: "0+", default: null }),
+    assignment: struct(
+      "0+",
+      { topicPartitions: array("0+", topicPartitions) },
+      { nullable: "0+", default: null },
+    ),
   },
 });
 

@@ -25,10 +25,11 @@ export const describeTopicPartitionsRequest = message("DescribeTopicPartitionsRe
       name: string("0+"),
     }),
     responsePartitionLimit: int32("0+", { default: 2000 }),
-    cursor: struct("0+", {
-      topicName: string("0+"),
-      partitionIndex: int32("0+"),
-    }, { nullable: "0+", default: null }),
+    cursor: struct(
+      "0+",
+      { topicName: string("0+"), partitionIndex: int32("0+") },
+      { nullable: "0+", default: null },
+    ),
   },
 });
 
@@ -55,10 +56,11 @@ export const describeTopicPartitionsResponse = message("DescribeTopicPartitionsR
       }),
       topicAuthorizedOperations: int32("0+", { default: -2147483648 }),
     }),
-    nextCursor: struct("0+", {
-      topicName: string("0+"),
-      partitionIndex: int32("0+"),
-    }, { nullable: "0+", default: null }),
+    nextCursor: struct(
+      "0+",
+      { topicName: string("0+"), partitionIndex: int32("0+") },
+      { nullable: "0+", default: null },
+    ),
   },
 });
 

@@ -43,9 +43,11 @@ export const shareGroupHeartbeatResponse = message("ShareGroupHeartbeatResponse"
     memberId: string("0+", { nullable: "0+", default: null }),
     memberEpoch: int32("0+"),
     heartbeatIntervalMs: int32("0+"),
-    assignment: struct("0+", {
-      topicPartitions: array("0+", topicPartitions),
-    }, { nullable: "0+", default: null }),
+    assignment: struct(
+      "0+",
+      { topicPartitions: array("0+", topicPartitions) },
+      { nullable: "0+", default: null },
+    ),
   },
 });
 

@@ -42,12 +42,16 @@ export const updateRaftVoterResponse = message("UpdateRaftVoterResponse", {
   fields: {
     throttleTimeMs: int32("0+", { default: 0 }),
     errorCode: int16("0+"),
-    currentLeader: struct("0+", {
-      leaderId: int32("0+", { default: -1 }),
-      leaderEpoch: int32("0+", { default: -1 }),
-      host: string("0+"),
-      port: int32("0+"),
-    }, { tag: 0 }),
+    currentLeader: struct(
+      "0+",
+      {
+        leaderId: int32("0+", { default: -1 }),
+        leaderEpoch: int32("0+", { default: -1 }),
+        host: string("0+"),
+        port: int32("0+"),
+      },
+      { tag: 0 },
+    ),
   },
 });
 

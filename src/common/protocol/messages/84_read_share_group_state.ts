@@ -29,13 +29,17 @@ export const readShareGroupStateRequest = message("ReadShareGroupStateRequest", 
         partition: int32("0+"),
         leaderEpoch: int32("0+"),
         /** Sluice extension: the leader's log. The state forgets the offsets that the log has lost. */
-        log: struct("0+", {
-          endOffset: int64("0+"),
-          epochs: array("0+", {
-            epoch: int32("0+"),
-            startOffset: int64("0+"),
-          }),
-        }, { nullable: "0+", default: null, tag: OWN_TAGS }),
+        log: struct(
+          "0+",
+          {
+            endOffset: int64("0+"),
+            epochs: array("0+", {
+              epoch: int32("0+"),
+              startOffset: int64("0+"),
+            }),
+          },
+          { nullable: "0+", default: null, tag: OWN_TAGS },
+        ),
       }),
     }),
   },
@@ -64,11 +68,11 @@ export const readShareGroupStateResponse = message("ReadShareGroupStateResponse"
           reason: string("0+", { nullable: "0+", default: null, tag: OWN_TAGS + 1 }),
         }),
         /** Sluice extension: if set, state batches list only unfinished records (coordinator/share/types.ts). */
-        checkpoint: struct("0+", {
-          endOffset: int64("0+"),
-          dueMs: int64("0+"),
-          dueOffset: int64("0+"),
-        }, { nullable: "0+", default: null, tag: OWN_TAGS }),
+        checkpoint: struct(
+          "0+",
+          { endOffset: int64("0+"), dueMs: int64("0+"), dueOffset: int64("0+") },
+          { nullable: "0+", default: null, tag: OWN_TAGS },
+        ),
       }),
     }),
   },

@@ -42,11 +42,11 @@ export const writeShareGroupStateRequest = message("WriteShareGroupStateRequest"
           reason: string("0+", { nullable: "0+", default: null, tag: OWN_TAGS + 1 }),
         }),
         /** Sluice extension: if set, state batches list only unfinished records (coordinator/share/types.ts). */
-        checkpoint: struct("0+", {
-          endOffset: int64("0+"),
-          dueMs: int64("0+"),
-          dueOffset: int64("0+"),
-        }, { nullable: "0+", default: null, tag: OWN_TAGS }),
+        checkpoint: struct(
+          "0+",
+          { endOffset: int64("0+"), dueMs: int64("0+"), dueOffset: int64("0+") },
+          { nullable: "0+", default: null, tag: OWN_TAGS },
+        ),
       }),
     }),
   },

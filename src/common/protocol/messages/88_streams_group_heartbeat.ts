@@ -68,22 +68,26 @@ export const streamsGroupHeartbeatRequest = message("StreamsGroupHeartbeatReques
     instanceId: string("0+", { nullable: "0+", default: null }),
     rackId: string("0+", { nullable: "0+", default: null }),
     rebalanceTimeoutMs: int32("0+", { default: -1 }),
-    topology: struct("0+", {
-      epoch: int32("0+"),
-      subtopologies: array("0+", {
-        subtopologyId: string("0+"),
-        sourceTopics: arrayOf(string, "0+"),
-        sourceTopicRegex: arrayOf(string, "0+"),
-        stateChangelogTopics: array("0+", topicInfo),
-        repartitionSinkTopics: arrayOf(string, "0+"),
-        repartitionSourceTopics: array("0+", topicInfo),
-        copartitionGroups: array("0+", {
-          sourceTopics: arrayOf(int16, "0+"),
-          sourceTopicRegex: arrayOf(int16, "0+"),
-          repartitionSourceTopics: arrayOf(int16, "0+"),
+    topology: struct(
+      "0+",
+      {
+        epoch: int32("0+"),
+        subtopologies: array("0+", {
+          subtopologyId: string("0+"),
+          sourceTopics: arrayOf(string, "0+"),
+          sourceTopicRegex: arrayOf(string, "0+"),
+          stateChangelogTopics: array("0+", topicInfo),
+          repartitionSinkTopics: arrayOf(string, "0+"),
+          repartitionSourceTopics: array("0+", topicInfo),
+          copartitionGroups: array("0+", {
+            sourceTopics: arrayOf(int16, "0+"),
+            sourceTopicRegex: arrayOf(int16, "0+"),
+            repartitionSourceTopics: arrayOf(int16, "0+"),
+          }),
         }),
-      }),
-    }, { nullable: "0+", default: null }),
+      },
+      { nullable: "0+", default: null },
+    ),
     activeTasks: array("0+", taskIds, { nullable: "0+", default: null }),
     standbyTasks: array("0+", taskIds, { nullable: "0+", default: null }),
     warmupTasks: array("0+", taskIds, { nullable: "0+", default: null }),
@@ -115,11 +119,15 @@ export const streamsGroupHeartbeatResponse = message("StreamsGroupHeartbeatRespo
     warmupTasks: array("0+", taskIds, { nullable: "0+", default: null }),
     topologyDescriptionRequired: bool("1+", { default: false }),
     endpointInformationEpoch: int32("0+"),
-    partitionsByUserEndpoint: array("0+", {
-      userEndpoint: struct("0+", endpoint),
-      activePartitions: array("0+", topicPartition),
-      standbyPartitions: array("0+", topicPartition),
-    }, { nullable: "0+", default: null }),
+    partitionsByUserEndpoint: array(
+      "0+",
+      {
+        userEndpoint: struct("0+", endpoint),
+        activePartitions: array("0+", topicPartition),
+        standbyPartitions: array("0+", topicPartition),
+      },
+      { nullable: "0+", default: null },
+    ),
   },
 });
 

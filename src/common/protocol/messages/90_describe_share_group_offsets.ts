@@ -22,10 +22,7 @@ export const describeShareGroupOffsetsRequest = message("DescribeShareGroupOffse
   fields: {
     groups: array("0+", {
       groupId: string("0+"),
-      topics: array("0+", {
-        topicName: string("0+"),
-        partitions: arrayOf(int32, "0+"),
-      }, { nullable: "0+" }),
+      topics: array("0+", { topicName: string("0+"), partitions: arrayOf(int32, "0+") }, { nullable: "0+" }),
     }),
   },
 });

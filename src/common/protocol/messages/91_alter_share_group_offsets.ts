@@ -29,23 +29,27 @@ export const alterShareGroupOffsetsRequest = message("AlterShareGroupOffsetsRequ
         partitionIndex: int32("0+"),
         startOffset: int64("0+"),
         /** Sluice extension: the state of the records from the start offset on. It needs ALTER on the cluster. */
-        progress: struct("0+", {
-          deliveryCompleteCount: int32("0+"),
-          stateBatches: array("0+", {
-            firstOffset: int64("0+"),
-            lastOffset: int64("0+"),
-            deliveryState: int8("0+"),
-            deliveryCount: int16("0+"),
-            retryAtMs: int64("0+"),
-            /** Why the last delivery of these unfinished records failed. */
-            reason: string("0+", { nullable: "0+", default: null, tag: OWN_TAGS + 1 }),
-          }),
-          checkpoint: struct("0+", {
-            endOffset: int64("0+"),
-            dueMs: int64("0+"),
-            dueOffset: int64("0+"),
-          }, { nullable: "0+" }),
-        }, { nullable: "0+", default: null, tag: OWN_TAGS }),
+        progress: struct(
+          "0+",
+          {
+            deliveryCompleteCount: int32("0+"),
+            stateBatches: array("0+", {
+              firstOffset: int64("0+"),
+              lastOffset: int64("0+"),
+              deliveryState: int8("0+"),
+              deliveryCount: int16("0+"),
+              retryAtMs: int64("0+"),
+              /** Why the last delivery of these unfinished records failed. */
+              reason: string("0+", { nullable: "0+", default: null, tag: OWN_TAGS + 1 }),
+            }),
+            checkpoint: struct(
+              "0+",
+              { endOffset: int64("0+"), dueMs: int64("0+"), dueOffset: int64("0+") },
+              { nullable: "0+" },
+            ),
+          },
+          { nullable: "0+", default: null, tag: OWN_TAGS },
+        ),
       }),
     }),
   },

@@ -16,22 +16,25 @@ const cleanLogsResponse = message("CleanLogsResponse", {
     errorCode: int16("0+"),
     errorMessage: nullableString,
     /** Only the partitions that the broker leads. */
-    partitions: array("0+", {
-      partitionIndex: int32("0+"),
-      startOffset: int64("0+"),
-      endOffset: int64("0+"),
-      /** All records below this offset are compacted; -1 if the topic is not compacted. */
-      compactedOffset: int64("0+"),
-      /** Why compaction has stopped before `endOffset`. */
-      obstacle: nullableString,
-      /** The job that keeps records beyond the config `limit`, as in the response to DescribeLogDirs. */
-      held: struct("0+", {
-        offset: int64("0+"),
-        groupId: nullableString,
-        limit: string("0+"),
-        isUnknown: bool("0+"),
-      }, { nullable: "0+", default: null, tag: 0 }),
-    }, { optional: true }),
+    partitions: array(
+      "0+",
+      {
+        partitionIndex: int32("0+"),
+        startOffset: int64("0+"),
+        endOffset: int64("0+"),
+        /** All records below this offset are compacted; -1 if the topic is not compacted. */
+        compactedOffset: int64("0+"),
+        /** Why compaction has stopped before `endOffset`. */
+        obstacle: nullableString,
+        /** The job that keeps records beyond the config `limit`, as in the response to DescribeLogDirs. */
+        held: struct(
+          "0+",
+          { offset: int64("0+"), groupId: nullableString, limit: string("0+"), isUnknown: bool("0+") },
+          { nullable: "0+", default: null, tag: 0 },
+        ),
+      },
+      { optional: true },
+    ),
   },
 });
 

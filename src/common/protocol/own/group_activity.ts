@@ -41,46 +41,60 @@ const response = message("DescribeGroupActivityResponse", {
       groupId: string("0+"),
       /** How long the running rebalance has lasted; -1 if there is none. */
       rebalancingMs: int64("0+", { default: -1 }),
-      members: array("0+", {
-        memberId: string("0+"),
-        /** -1 if this coordinator has received no heartbeat, and 0 while the member waits for a response. */
-        heartbeatAgeMs: int64("0+"),
-        sessionTimeoutMs: int32("0+"),
-        /** Whether the rebalance cannot finish until this member acts. */
-        isAwaited: bool("0+"),
-        /** The time since it joined, or since its first heartbeat to this coordinator; -1 if unknown. */
-        joinAgeMs: int64("0+", { default: -1, tag: 0 }),
-      }, { optional: true }),
+      members: array(
+        "0+",
+        {
+          memberId: string("0+"),
+          /** -1 if this coordinator has received no heartbeat, and 0 while the member waits for a response. */
+          heartbeatAgeMs: int64("0+"),
+          sessionTimeoutMs: int32("0+"),
+          /** Whether the rebalance cannot finish until this member acts. */
+          isAwaited: bool("0+"),
+          /** The time since it joined, or since its first heartbeat to this coordinator; -1 if unknown. */
+          joinAgeMs: int64("0+", { default: -1, tag: 0 }),
+        },
+        { optional: true },
+      ),
       /** Oldest first. */
-      events: array("0+", {
-        /** An {@link ActivityKind}. */
-        kind: string("0+"),
-        ageMs: int64("0+"),
-        memberId: string("0+", { nullable: "0+" }),
-        clientId: string("0+", { nullable: "0+" }),
-        reason: string("0+"),
-        /** The name of the error code of a refusal. */
-        error: string("0+", { nullable: "0+" }),
-        /** The duration of a finished rebalance; otherwise -1. */
-        durationMs: int64("0+"),
-        /** For `never-committed`: the positions at which the member received records, and then fetched no more. */
-        lastFetch: array("0+", { topic: string("0+"), partition: int32("0+"), offset: int64("0+") }, {
-          tag: 0,
-        }),
-      }, { optional: true }),
+      events: array(
+        "0+",
+        {
+          /** An {@link ActivityKind}. */
+          kind: string("0+"),
+          ageMs: int64("0+"),
+          memberId: string("0+", { nullable: "0+" }),
+          clientId: string("0+", { nullable: "0+" }),
+          reason: string("0+"),
+          /** The name of the error code of a refusal. */
+          error: string("0+", { nullable: "0+" }),
+          /** The duration of a finished rebalance; otherwise -1. */
+          durationMs: int64("0+"),
+          /** For `never-committed`: the positions at which the member received records, and then fetched no more. */
+          lastFetch: array(
+            "0+",
+            { topic: string("0+"), partition: int32("0+"), offset: int64("0+") },
+            { tag: 0 },
+          ),
+        },
+        { optional: true },
+      ),
       /** The time since the last commit; -1 if this coordinator has received none. */
       commitAgeMs: int64("0+", { default: -1, tag: 0 }),
       /** The connections on which clients with the id and host of a member fetch from this broker. */
-      readers: array("0+", {
-        clientId: string("0+"),
-        requestAgeMs: int64("0+"),
-        /** -1 if the connection has received no records, like `lastRecordsAgeMs`. */
-        firstRecordsAgeMs: int64("0+"),
-        lastRecordsAgeMs: int64("0+"),
-        minBytes: int32("0+"),
-        maxWaitMs: int32("0+"),
-        partitions: array("0+", { topic: string("0+"), partition: int32("0+"), offset: int64("0+") }),
-      }, { tag: 1 }),
+      readers: array(
+        "0+",
+        {
+          clientId: string("0+"),
+          requestAgeMs: int64("0+"),
+          /** -1 if the connection has received no records, like `lastRecordsAgeMs`. */
+          firstRecordsAgeMs: int64("0+"),
+          lastRecordsAgeMs: int64("0+"),
+          minBytes: int32("0+"),
+          maxWaitMs: int32("0+"),
+          partitions: array("0+", { topic: string("0+"), partition: int32("0+"), offset: int64("0+") }),
+        },
+        { tag: 1 },
+      ),
       /** Whether `readers` has all fetches of the members, as on the only broker of a cluster. */
       hasAllReaders: bool("0+", { default: false, tag: 2 }),
       /** The wall-clock time of the last commit, to compare with record timestamps; -1 like `commitAgeMs`. */

@@ -49,32 +49,40 @@ const listConnectionsResponse = message("ListConnectionsResponse", {
       /** Whether a quota delays the connection, or did so in the last seconds. */
       isThrottled: bool("0+", { default: false, tag: 0 }),
       /** With `withMetrics`: the last metrics that the client has pushed on this connection (KIP-714). */
-      metrics: array("0+", {
-        name: string("0+"),
-        attributes: string("0+"),
-        value: float64("0+"),
-        isCounter: bool("0+", { default: false, tag: 0 }),
-        /** The client's instance id, which is the same at all brokers. Empty from an older broker. */
-        instanceId: string("0+", { default: "", tag: 1 }),
-        /** The time since the push. */
-        ageMs: int64("0+", { default: 0, tag: 2 }),
-      }, { tag: 1 }),
+      metrics: array(
+        "0+",
+        {
+          name: string("0+"),
+          attributes: string("0+"),
+          value: float64("0+"),
+          isCounter: bool("0+", { default: false, tag: 0 }),
+          /** The client's instance id, which is the same at all brokers. Empty from an older broker. */
+          instanceId: string("0+", { default: "", tag: 1 }),
+          /** The time since the push. */
+          ageMs: int64("0+", { default: 0, tag: 2 }),
+        },
+        { tag: 1 },
+      ),
       /** The authenticated user who impersonates `user`, and that user's real address. */
-      via: struct("0+", { user: string("0+"), host: string("0+") }, {
-        nullable: "0+",
-        default: null,
-        tag: 2,
-      }),
+      via: struct(
+        "0+",
+        { user: string("0+"), host: string("0+") },
+        { nullable: "0+", default: null, tag: 2 },
+      ),
     }),
     /** The users that this broker authenticates as to other nodes. Empty if it is the only node. */
-    nodeUsers: array("0+", {
-      name: string("0+"),
-      /** Whether the broker depends on the user's SCRAM credentials. */
-      needsPassword: bool("0+"),
-      /** Whether the broker depends on ACLs, and its `allow.everyone.if.no.acl.found`. */
-      needsAcls: bool("0+"),
-      allowsUnruled: bool("0+"),
-    }, { tag: 0 }),
+    nodeUsers: array(
+      "0+",
+      {
+        name: string("0+"),
+        /** Whether the broker depends on the user's SCRAM credentials. */
+        needsPassword: bool("0+"),
+        /** Whether the broker depends on ACLs, and its `allow.everyone.if.no.acl.found`. */
+        needsAcls: bool("0+"),
+        allowsUnruled: bool("0+"),
+      },
+      { tag: 0 },
+    ),
   },
 });
 

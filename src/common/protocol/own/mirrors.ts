@@ -82,13 +82,17 @@ export const alterMirror = api(
       /** Patterns of the topics that follow the source's start offset. */
       followTrims: arrayOf(string, "0+", { nullable: "0+", default: null, tag: 0 }),
       /** For the "seal" of a forced promotion: the offsets from which the source's records may be missing. */
-      failoverOffsets: array("0+", { topic: string("0+"), partition: int32("0+"), offset: int64("0+") }, {
-        tag: 1,
-      }),
+      failoverOffsets: array(
+        "0+",
+        { topic: string("0+"), partition: int32("0+"), offset: int64("0+") },
+        { tag: 1 },
+      ),
       /** For any other "seal": the offsets up to which the source was mirrored. */
-      endOffsets: array("0+", { topic: string("0+"), partition: int32("0+"), offset: int64("0+") }, {
-        tag: 2,
-      }),
+      endOffsets: array(
+        "0+",
+        { topic: string("0+"), partition: int32("0+"), offset: int64("0+") },
+        { tag: 2 },
+      ),
     },
   }),
   message("AlterMirrorResponse", {
@@ -216,21 +220,24 @@ export const describeMirrors = api(
         /** The estimated time until the partitions of this broker have no lag. */
         remainingMs: int64("0+", { default: -1, tag: 5 }),
         /** From the coordinator: the partitions whose log start offsets differ between the two clusters. */
-        startOffsets: array("0+", {
-          topic: string("0+"),
-          partition: int32("0+"),
-          local: int64("0+"),
-          source: int64("0+"),
-        }, { tag: 6 }),
+        startOffsets: array(
+          "0+",
+          { topic: string("0+"), partition: int32("0+"), local: int64("0+"), source: int64("0+") },
+          { tag: 6 },
+        ),
         /** For `synchronize`, from the coordinator: the partitions of the topics that are no longer copied. */
-        promoted: array("0+", {
-          topic: string("0+"),
-          partition: int32("0+"),
-          /** "complete", "missing" or "unknown". */
-          result: string("0+"),
-          /** See {@link withCause}. */
-          reason: string("0+"),
-        }, { tag: 7 }),
+        promoted: array(
+          "0+",
+          {
+            topic: string("0+"),
+            partition: int32("0+"),
+            /** "complete", "missing" or "unknown". */
+            result: string("0+"),
+            /** See {@link withCause}. */
+            reason: string("0+"),
+          },
+          { tag: 7 },
+        ),
       }),
       /** For `ownersOf`: the topics that belong to a mirror. */
       owners: array("0+", { topic: string("0+"), mirror: string("0+"), state: string("0+") }, { tag: 0 }),

@@ -12,10 +12,11 @@ export const defaultPrincipalData = message("DefaultPrincipalData", {
     name: string("0+"),
     tokenAuthenticated: bool("0+"),
     /** Sluice extension: the authenticated user who impersonates this one, for the audit log. */
-    via: struct("0+", {
-      name: string("0+"),
-      host: string("0+"),
-    }, { nullable: "0+", default: null, tag: OWN_TAGS }),
+    via: struct(
+      "0+",
+      { name: string("0+"), host: string("0+") },
+      { nullable: "0+", default: null, tag: OWN_TAGS },
+    ),
   },
 });
 export type DefaultPrincipalData = Decoded<typeof defaultPrincipalData>;

@@ -15,9 +15,7 @@ export const quorumStateData = message("QuorumStateData", {
     votedId: int32("0+", { default: -1 }),
     votedDirectoryId: uuid("1+", { default: ZERO_UUID }),
     appliedOffset: int64("0", { default: 0 }),
-    currentVoters: array("0", {
-      voterId: int32("0"),
-    }, { nullable: "0", optional: true }),
+    currentVoters: array("0", { voterId: int32("0") }, { nullable: "0", optional: true }),
   },
 });
 export type QuorumStateData = Decoded<typeof quorumStateData>;

@@ -24,10 +24,11 @@ export const transactionLogValue = message("TransactionLogValue", {
     nextProducerEpoch: int16("1+", { default: -1, tag: 3 }),
     transactionTimeoutMs: int32("0+"),
     transactionStatus: int8("0+"),
-    transactionPartitions: array("0+", {
-      topic: string("0+"),
-      partitionIds: arrayOf(int32, "0+"),
-    }, { nullable: "0+" }),
+    transactionPartitions: array(
+      "0+",
+      { topic: string("0+"), partitionIds: arrayOf(int32, "0+") },
+      { nullable: "0+" },
+    ),
     transactionLastUpdateTimestampMs: int64("0+"),
     transactionStartTimestampMs: int64("0+"),
     clientTransactionVersion: int16("1+", { default: 0, tag: 2 }),

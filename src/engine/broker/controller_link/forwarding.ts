@@ -95,10 +95,11 @@ async function sendEnvelope<A extends Api>(
     clientId,
   });
   codecOf(api.request, apiVersion).encode(writer, body as never);
-  const { errorCode, responseData } = await connection.send(envelope, {
-    requestData: writer.written,
-    ...describeClient(context.connection),
-  }, { timeoutMs });
+  const { errorCode, responseData } = await connection.send(
+    envelope,
+    { requestData: writer.written, ...describeClient(context.connection) },
+    { timeoutMs },
+  );
   // Passes NOT_CONTROLLER on as if it were the response. The caller then retries with another controller.
   if (errorCode === ErrorCode.NOT_CONTROLLER) return { errorCode } as unknown as Decoded<A["response"]>;
   if (responseData === null) {

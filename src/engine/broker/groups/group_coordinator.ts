@@ -133,9 +133,11 @@ export class GroupCoordinator {
     const types = [...new Set(shards.flatMap(({ unknownTypes }) => [...unknownTypes]))].sort((a, b) => a - b);
     const recordTypes = types.join(", ");
     if (types.length === 0) return;
-    this.#warnings.warn("__consumer_offsets has unsupported record types; they are kept but ignored", {
-      recordTypes,
-    }, { key: recordTypes });
+    this.#warnings.warn(
+      "__consumer_offsets has unsupported record types; they are kept but ignored",
+      { recordTypes },
+      { key: recordTypes },
+    );
   }
 
   #start(partition: Partition): GroupRunner {

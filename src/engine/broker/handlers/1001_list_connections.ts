@@ -47,9 +47,10 @@ export const listConnectionsApi = brokerApi(listConnections, {
           // A client that waits for a response is not idle.
           idleMs: idle ? Math.round(nowMs - lastActiveMs) : 0,
           isThrottled: activity.throttledUntilMs > sinceMs,
-          metrics: reporting.get(connection.id)?.flatMap(({ series, instanceId, ageMs }) =>
-            series.map((one) => ({ ...one, instanceId, ageMs }))
-          ) ?? [],
+          metrics:
+            reporting.get(connection.id)?.flatMap(({ series, instanceId, ageMs }) =>
+              series.map((one) => ({ ...one, instanceId, ageMs }))
+            ) ?? [],
         };
       });
       return { errorCode: ErrorCode.NONE, connections, nodeUsers: broker.nodeUsers() };

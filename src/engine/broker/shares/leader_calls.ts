@@ -67,12 +67,16 @@ export class LeaderCalls {
 
   /** The first offset at or after a timestamp; -1 when there is none. */
   async offsetAt(topic: TopicImage, index: number, timestamp: number): Promise<number | RequestError> {
-    const response = await this.#send({ topic, index }, { api: listOffsets, local: "listOffsets" }, {
-      replicaId: -1,
-      isolationLevel: 0,
-      timeoutMs: TIMEOUT_MS,
-      topics: [{ name: topic.name, partitions: [{ partitionIndex: index, timestamp }] }],
-    });
+    const response = await this.#send(
+      { topic, index },
+      { api: listOffsets, local: "listOffsets" },
+      {
+        replicaId: -1,
+        isolationLevel: 0,
+        timeoutMs: TIMEOUT_MS,
+        topics: [{ name: topic.name, partitions: [{ partitionIndex: index, timestamp }] }],
+      },
+    );
     if (!("topics" in response)) return response;
     const { errorCode, offset } = response.topics[0]!.partitions[0]!;
     return errorCode === ErrorCode.NONE ? offset : { errorCode, errorMessage: null };
@@ -80,12 +84,16 @@ export class LeaderCalls {
 
   /** Appends a batch, and waits until it is replicated. */
   async append(topic: TopicImage, index: number, records: Uint8Array): Promise<RequestError> {
-    const response = await this.#send({ topic, index }, { api: produce, local: "produce" }, {
-      transactionalId: null,
-      acks: -1,
-      timeoutMs: TIMEOUT_MS,
-      topicData: [{ name: topic.name, topicId: topic.id, partitionData: [{ index, records }] }],
-    });
+    const response = await this.#send(
+      { topic, index },
+      { api: produce, local: "produce" },
+      {
+        transactionalId: null,
+        acks: -1,
+        timeoutMs: TIMEOUT_MS,
+        topicData: [{ name: topic.name, topicId: topic.id, partitionData: [{ index, records }] }],
+      },
+    );
     return "responses" in response ? response.responses[0]!.partitionResponses[0]! : response;
   }
 

@@ -132,12 +132,16 @@ export class ReplicaGrowth implements UpkeepTask {
     if (Object.hasOwn(REPLICATION_CONFIGS, move.topic)) return false;
     const losses = lossesOfMove(move, image, this.#controller.topicDefaults) ?? [];
     if (losses.length === 0) return false;
-    this.#warnings.warn("a topic gets no more replicas, because their broker would delete records", {
-      topic: move.topic,
-      reason: losses.join("; "),
-      advice:
-        `set that config on the topic, and run "sluice topic alter ${move.topic} --replication-factor 3"`,
-    }, { key: move.topic });
+    this.#warnings.warn(
+      "a topic gets no more replicas, because their broker would delete records",
+      {
+        topic: move.topic,
+        reason: losses.join("; "),
+        advice:
+          `set that config on the topic, and run "sluice topic alter ${move.topic} --replication-factor 3"`,
+      },
+      { key: move.topic },
+    );
     return true;
   }
 }

@@ -222,12 +222,10 @@ function* endOfSwap(context: LogContext, directory: string, baseOffset: number):
   const sizeBytes = disk.fileSize(path);
   let end = baseOffset + 1;
   if (sizeBytes === 0) return end;
-  const segment = new Segment({ ...context, directory }, {
-    baseOffset,
-    sizeBytes,
-    createdMs: 0,
-    suffix: SWAP_SUFFIX,
-  });
+  const segment = new Segment(
+    { ...context, directory },
+    { baseOffset, sizeBytes, createdMs: 0, suffix: SWAP_SUFFIX },
+  );
   yield* scanBatches(segment, { onBatch: ({ nextOffset }) => void (end = nextOffset) });
   segment.close();
   return end;

@@ -52,12 +52,15 @@ export class SegmentWriter {
   /** The new segment begins where the previous one ends, because a gap between them would look like lost records. */
   #addSegment(): Segment {
     const { context, directory } = this.#log;
-    const segment = new Segment({ ...context, directory }, {
-      baseOffset: this.#nextOffset,
-      sizeBytes: 0,
-      createdMs: context.clock.monotonicMs(),
-      suffix: CLEANED_SUFFIX,
-    });
+    const segment = new Segment(
+      { ...context, directory },
+      {
+        baseOffset: this.#nextOffset,
+        sizeBytes: 0,
+        createdMs: context.clock.monotonicMs(),
+        suffix: CLEANED_SUFFIX,
+      },
+    );
     segment.resetIndexes();
     // Pins the segment, so that the segment pool does not evict the new indexes from memory before they are saved.
     segment.pins++;

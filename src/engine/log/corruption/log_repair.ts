@@ -502,12 +502,15 @@ class SegmentRepair {
     if (!this.#mayContinue) return false;
     this.#mayLack = mayLack;
     const { context, directory } = this.#log;
-    const repaired = new Segment({ ...context, directory }, {
-      baseOffset: this.#old.baseOffset,
-      sizeBytes: 0,
-      createdMs: this.#old.createdMs,
-      suffix: CLEANED_SUFFIX,
-    });
+    const repaired = new Segment(
+      { ...context, directory },
+      {
+        baseOffset: this.#old.baseOffset,
+        sizeBytes: 0,
+        createdMs: this.#old.createdMs,
+        suffix: CLEANED_SUFFIX,
+      },
+    );
     // Pins the segment, so that the segment pool does not evict the new indexes from memory before they are saved.
     repaired.pins++;
     try {

@@ -278,9 +278,11 @@ export class OpenLogs {
     // Rewrites the cleaner checkpoint, so that a new log with this name does not count as already compacted.
     if (log.firstDirtyOffset > 0) this.#scheduler.inBackground(directory.writeCheckpoint("cleanerOffsets"));
     if (renaming === null) onRenamed(target);
-    else {this.#scheduler.inBackground(renaming.then(() =>
-        this.#scheduler.stopped ? undefined : onRenamed(target)
-      ));}
+    else {
+      this.#scheduler.inBackground(
+        renaming.then(() => this.#scheduler.stopped ? undefined : onRenamed(target)),
+      );
+    }
     return { target, done: Promise.allSettled([erasing, renaming]) };
   }
 

@@ -430,11 +430,15 @@ async function readFromSegment(
 ): Promise<SegmentRead | null> {
   const { indexIntervalBytes } = log.config;
   const read = ({ offsets: index }: SegmentIndexes) =>
-    readSegment(segment, { ...options, index }, {
-      endOffset: log.endOf(segment),
-      epochs: options.checkEpochs === true ? log.epochs : null,
-      readsPastGaps: log.readsPastGaps,
-    });
+    readSegment(
+      segment,
+      { ...options, index },
+      {
+        endOffset: log.endOf(segment),
+        epochs: options.checkEpochs === true ? log.epochs : null,
+        readsPastGaps: log.readsPastGaps,
+      },
+    );
   const bytes = await read(await log.segments.ensureIndexes(segment, indexIntervalBytes));
   if (bytes instanceof SegmentCorruption && segment.deleted) {
     const path = segment.path(LOG_SUFFIX);

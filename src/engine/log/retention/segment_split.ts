@@ -252,11 +252,10 @@ function* headOf(log: PartitionLog, segment: Segment, boundary: Boundary): Steps
   const { offsets, times } = yield* waitFor(
     log.segments.ensureIndexes(segment, log.config.indexIntervalBytes),
   );
-  const head = new Segment({ ...log.context, directory: log.directory }, {
-    baseOffset,
-    sizeBytes: boundary.position,
-    createdMs,
-  });
+  const head = new Segment(
+    { ...log.context, directory: log.directory },
+    { baseOffset, sizeBytes: boundary.position, createdMs },
+  );
   head.indexPins++;
   head.firstTimestamp = firstTimestamp;
   head.abortedTxns = TxnIndex.of(abortedTxns!.entries.slice(0, abortedTxns!.ceiling(boundary.offset)));

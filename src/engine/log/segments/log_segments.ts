@@ -409,11 +409,10 @@ export function createSegment(context: LogContext, directory: string, baseOffset
 }
 
 function emptySegment(context: LogContext, directory: string, baseOffset: number): Segment {
-  const segment = new Segment({ ...context, directory }, {
-    baseOffset,
-    sizeBytes: 0,
-    createdMs: context.clock.monotonicMs(),
-  });
+  const segment = new Segment(
+    { ...context, directory },
+    { baseOffset, sizeBytes: 0, createdMs: context.clock.monotonicMs() },
+  );
   segment.resetIndexes();
   return segment;
 }

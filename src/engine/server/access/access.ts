@@ -164,13 +164,17 @@ export class Access {
   }
 
   #report({ principal, remote }: Client, { operation, resourceType }: Permission, name: string): void {
-    this.#refusals.warn("denied an unauthorized request", {
-      client: principalText(principal),
-      host: remote.host,
-      operation: nameOf(AclOperation, operation),
-      resource: `${nameOf(ResourceType, resourceType)}:${name}`,
-      ...operation === AclOperation.CLUSTER_ACTION ? { remedy: NODE_REMEDY } : {},
-    }, { level: "info" });
+    this.#refusals.warn(
+      "denied an unauthorized request",
+      {
+        client: principalText(principal),
+        host: remote.host,
+        operation: nameOf(AclOperation, operation),
+        resource: `${nameOf(ResourceType, resourceType)}:${name}`,
+        ...operation === AclOperation.CLUSTER_ACTION ? { remedy: NODE_REMEDY } : {},
+      },
+      { level: "info" },
+    );
   }
 }
 

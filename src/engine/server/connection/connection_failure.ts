@@ -33,9 +33,11 @@ export function reportFailure(
   if (error instanceof NetworkError && error.code === "tls") {
     stats.loginsRefused++;
     const reason = fields.reason.replace(/^TLS with \S+: /, "");
-    return repeatedRefusals.warn("refused a client", { ...fields, reason, listener }, {
-      key: `${remote.host} ${reason}`,
-    });
+    return repeatedRefusals.warn(
+      "refused a client",
+      { ...fields, reason, listener },
+      { key: `${remote.host} ${reason}` },
+    );
   }
   if (name === "NetworkError") return logger.debug("connection lost", fields);
   if (name === "DecodeError") {
@@ -57,13 +59,17 @@ export function reportFault(
     readonly tools: Pick<FailureTools, "refusals">;
   },
 ): void {
-  tools.refusals.warn("a request failed", {
-    api: name,
-    client: `${remote.host}:${remote.port}`,
-    listener,
-    reason: messageOf(error),
-    stack: stackOf(error),
-  }, { level: "error" });
+  tools.refusals.warn(
+    "a request failed",
+    {
+      api: name,
+      client: `${remote.host}:${remote.port}`,
+      listener,
+      reason: messageOf(error),
+      stack: stackOf(error),
+    },
+    { level: "error" },
+  );
 }
 
 function stackOf(error: unknown): string | undefined {

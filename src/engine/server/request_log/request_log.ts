@@ -84,21 +84,25 @@ export class RequestLog {
     const entry = { ...whole!, ...refused };
     const { topic, partition, group, transactionalId } = entry;
     const error = errorInfo(code).name;
-    this.#refusals.info("refused a request", {
-      api: api.name,
-      error,
-      topic,
-      partition,
-      offset: requested && offsetOf(requested),
-      ...code === ErrorCode.OFFSET_OUT_OF_RANGE && call.validOffsets,
-      group,
-      transactionalId,
-      alsoRefused: count > 1 ? count - 1 : undefined,
-      reason: causeOf(code, entry),
-      ...clientFields(call),
-      listener: call.connection.listener,
-      ...settingsOf(call),
-    }, { subject: [api.name, error, topic, group, transactionalId, call.clientId].join(" ") });
+    this.#refusals.info(
+      "refused a request",
+      {
+        api: api.name,
+        error,
+        topic,
+        partition,
+        offset: requested && offsetOf(requested),
+        ...code === ErrorCode.OFFSET_OUT_OF_RANGE && call.validOffsets,
+        group,
+        transactionalId,
+        alsoRefused: count > 1 ? count - 1 : undefined,
+        reason: causeOf(code, entry),
+        ...clientFields(call),
+        listener: call.connection.listener,
+        ...settingsOf(call),
+      },
+      { subject: [api.name, error, topic, group, transactionalId, call.clientId].join(" ") },
+    );
   }
 
   #trace(call: LoggedCall, response: unknown): void {

@@ -19,9 +19,8 @@ export const describeMirrorsApi = brokerApi(describeMirrors, {
     const { access, metadata } = broker;
     const mirrors = broker.plugins.get(MirrorPlugin);
     return async (request, context) => {
-      const topics = request.ownersOf?.filter((topic) =>
-        access.has(context, TopicPermission.DESCRIBE, topic)
-      ) ?? [];
+      const topics =
+        request.ownersOf?.filter((topic) => access.has(context, TopicPermission.DESCRIBE, topic)) ?? [];
       if (topics.length > 0) {
         return { errorCode: ErrorCode.NONE, mirrors: [], owners: ownersOf(broker, topics, context) };
       }

@@ -118,12 +118,14 @@ async function withConfigs(
     for (const [name, value] of configsToCopy(result.configs, defaults)) {
       const problem = validateTopicSettings(new Map([[name, value]]));
       if (problem === null) configs[name] = value;
-      else {notices.push(
+      else {
+        notices.push(
           topicNotice("note", {
             name: topic.name,
             reason: withCause(`the config ${name} is not copied`, problem),
           }),
-        );}
+        );
+      }
     }
     return { ...topic, configs };
   });

@@ -235,20 +235,24 @@ class FaultInjector {
     { rule, call, subject = {}, reason }: { rule: FaultRule; call: Call; subject?: Subject; reason?: string },
   ): void {
     const { topic, partition, group, transactionalId } = subject;
-    this.#events.info(message, {
-      rule: rule.id,
-      api: call.api.name,
-      error: rule.error ?? undefined,
-      afterAppend: isAfterAppend(rule) || undefined,
-      lostResponse: rule.loseResponse || undefined,
-      delayMs: rule.delayMs || undefined,
-      topic,
-      partition,
-      group,
-      transactionalId,
-      reason,
-      ...clientFields(call.context),
-    }, { subject: rule.id });
+    this.#events.info(
+      message,
+      {
+        rule: rule.id,
+        api: call.api.name,
+        error: rule.error ?? undefined,
+        afterAppend: isAfterAppend(rule) || undefined,
+        lostResponse: rule.loseResponse || undefined,
+        delayMs: rule.delayMs || undefined,
+        topic,
+        partition,
+        group,
+        transactionalId,
+        reason,
+        ...clientFields(call.context),
+      },
+      { subject: rule.id },
+    );
   }
 }
 

@@ -42,10 +42,11 @@ const MAX_RESPONSE_LENGTH = 300_000;
 /**
  * The configs of the query topic. Its retention is short, because responses contain store data and are read only once.
  */
-const topicConfigs = [["cleanup.policy", "delete"], ["retention.ms", "60000"], [
-  "segment.ms",
-  "600000",
-]] as const;
+const topicConfigs = [
+  ["cleanup.policy", "delete"],
+  ["retention.ms", "60000"],
+  ["segment.ms", "600000"],
+] as const;
 
 interface QueryParts {
   readonly topology: Topology;

@@ -38,14 +38,19 @@ const storedReplica = struct({
   logDir: string(),
   sizeBytes: integer(),
   offsetLag: integer(),
-  storage: nullable(struct({
-    segments: integer(),
-    startOffset: integer(),
-    endOffset: integer(),
-    bytesPerSecond: nullable(number()),
-    cleanBytes: nullable(integer()),
-    dirtyBytes: nullable(integer()),
-  }, { description: "Only from Sluice brokers, on request." })),
+  storage: nullable(
+    struct(
+      {
+        segments: integer(),
+        startOffset: integer(),
+        endOffset: integer(),
+        bytesPerSecond: nullable(number()),
+        cleanBytes: nullable(integer()),
+        dirtyBytes: nullable(integer()),
+      },
+      { description: "Only from Sluice brokers, on request." },
+    ),
+  ),
   remote: nullable(tieredStorage),
 });
 export type StoredReplica = Infer<typeof storedReplica>;

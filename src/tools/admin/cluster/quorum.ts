@@ -77,9 +77,10 @@ export const addVoter = changeOperation({
   input: {
     node: brokerId,
     address: optional(
-      struct({ host: string({ maxLength: 255 }), port: integer({ minimum: 1, maximum: 65_535 }) }, {
-        description: "The address of the controller, if the cluster does not know it.",
-      }),
+      struct(
+        { host: string({ maxLength: 255 }), port: integer({ minimum: 1, maximum: 65_535 }) },
+        { description: "The address of the controller, if the cluster does not know it." },
+      ),
     ),
   },
   async plan(cluster, { node, address }) {

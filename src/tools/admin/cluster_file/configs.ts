@@ -187,12 +187,11 @@ export async function planConfigs(
   );
   const configs = [...wanted.changesOf(own, { ...options, prune }), ...implied];
   if (configs.length === 0) return [];
-  const step = await configStep(cluster, { resource, configs }, {
-    force,
-    defaults,
-    hidesInherited: true,
-    namesOverrides: true,
-  });
+  const step = await configStep(
+    cluster,
+    { resource, configs },
+    { force, defaults, hidesInherited: true, namesOverrides: true },
+  );
   return await accepted([{ ...step, resource, configs }], options);
 }
 

@@ -71,11 +71,16 @@ const member = named(
     assigned: nullable(
       list(assignedPartitions, { description: "Null when the protocol of the group has no partitions." }),
     ),
-    tasks: optional(struct({
-      processId: string({ description: "The same for all threads of one instance of the application." }),
-      active: list(string(), { description: "`0_1` is partition 1 of subtopology 0." }),
-      standby: list(string()),
-    }, { description: "Only in a streams group." })),
+    tasks: optional(
+      struct(
+        {
+          processId: string({ description: "The same for all threads of one instance of the application." }),
+          active: list(string(), { description: "`0_1` is partition 1 of subtopology 0." }),
+          standby: list(string()),
+        },
+        { description: "Only in a streams group." },
+      ),
+    ),
   }),
 );
 

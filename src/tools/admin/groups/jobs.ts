@@ -59,12 +59,17 @@ const job = named(
           "The reason for its last failure. For a job that awaits a retry, a leader change clears it.",
       }),
     ),
-    deadLetter: optional(struct({
-      ...place,
-      offset: integer(),
-      timestamp: integer({ description: "The time of the last failure, in Unix milliseconds." }),
-      jobName: string({ description: "Names the job for a redrive, also if its offset was used again." }),
-    }, { description: "The dead-letter record of a dead job." })),
+    deadLetter: optional(
+      struct(
+        {
+          ...place,
+          offset: integer(),
+          timestamp: integer({ description: "The time of the last failure, in Unix milliseconds." }),
+          jobName: string({ description: "Names the job for a redrive, also if its offset was used again." }),
+        },
+        { description: "The dead-letter record of a dead job." },
+      ),
+    ),
   }),
 );
 type Job = Infer<typeof job>;

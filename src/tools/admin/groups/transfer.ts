@@ -82,9 +82,11 @@ async function copySteps(
     return await offsetSteps(cluster, state, commit);
   }
   const { coordinator } = state.description;
-  const configs = await describeConfigs(cluster, { type: ResourceType.BROKER, name: `${coordinator}` }, {
-    isOptional: true,
-  }).catch(
+  const configs = await describeConfigs(
+    cluster,
+    { type: ResourceType.BROKER, name: `${coordinator}` },
+    { isOptional: true },
+  ).catch(
     (error) => {
       // The commit needs no right to read configs, so the plan goes on with a caveat.
       if (error instanceof BrokerError) return [];

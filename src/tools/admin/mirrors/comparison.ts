@@ -253,11 +253,10 @@ export async function comparePartition(
     try {
       const mirror = await committedLog(cluster, partition);
       const source = await sourceLog(cluster, partition);
-      const steps = compareLogs({ mirror, source }, {
-        isCompacted: policy.includes("compact"),
-        work,
-        maxKeyBytes,
-      });
+      const steps = compareLogs(
+        { mirror, source },
+        { isCompacted: policy.includes("compact"), work, maxKeyBytes },
+      );
       const { records, difference } = await runSteps(steps, work);
       return { records, difference, lag: Math.max(0, source.endOffset - mirror.endOffset) };
     } catch (error) {
@@ -272,9 +271,12 @@ async function sourceLog(cluster: Cluster, partition: TopicPartition): Promise<C
     const [response] = await askLeaders(cluster, [partition], {
       action: "read the source",
       async ask(brokerId) {
-        const result = await cluster.send(brokerId, fetchMirrorSource, { ...partition, offset }, {
-          timeoutMs: COMPARISON_TIMEOUT_MS,
-        });
+        const result = await cluster.send(
+          brokerId,
+          fetchMirrorSource,
+          { ...partition, offset },
+          { timeoutMs: COMPARISON_TIMEOUT_MS },
+        );
         mustSucceed("cannot read the source", result);
         return [{ errorCode: ErrorCode.NONE, result }];
       },

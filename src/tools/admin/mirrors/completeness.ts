@@ -14,11 +14,14 @@ import { offsetsText } from "../change.ts";
 import { type Infer, integer, nullable, struct } from "../schema.ts";
 import { noticeText } from "./requests.ts";
 
-export const compared = struct({
-  topics: nullable(integer()),
-  groups: nullable(integer({ description: "The groups that have offsets in mirrored topics." })),
-  schemas: nullable(integer({ description: "The number of schema ids." })),
-}, { description: "How much of the source was compared, for the whole mirror. Null means unknown." });
+export const compared = struct(
+  {
+    topics: nullable(integer()),
+    groups: nullable(integer({ description: "The groups that have offsets in mirrored topics." })),
+    schemas: nullable(integer({ description: "The number of schema ids." })),
+  },
+  { description: "How much of the source was compared, for the whole mirror. Null means unknown." },
+);
 
 export type Compared = Infer<typeof compared>;
 

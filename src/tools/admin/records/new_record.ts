@@ -79,11 +79,14 @@ const newHeaders = {
 
 export const keyHash = named(
   "KeyHash",
-  struct({ name: oneOf(PARTITIONER_NAMES), partition: partitionIndex }, {
-    description:
-      "The partitioner that maps the key to this partition. A record that is sent again is partitioned by " +
-      "its key, unless its `partition` was changed.",
-  }),
+  struct(
+    { name: oneOf(PARTITIONER_NAMES), partition: partitionIndex },
+    {
+      description:
+        "The partitioner that maps the key to this partition. A record that is sent again is partitioned by " +
+        "its key, unless its `partition` was changed.",
+    },
+  ),
 );
 
 export const recordFormat = named(

@@ -60,10 +60,13 @@ export const searchInput = {
 export const searchProgress = {
   scanned: integer({ description: "The number of records that this request has read." }),
   unreadable: optional(
-    struct({ count: integer(), partition: partitionIndex, offset: integer(), problem: string() }, {
-      description:
-        "Records that may match, but could not be decoded; with the place and the problem of the first.",
-    }),
+    struct(
+      { count: integer(), partition: partitionIndex, offset: integer(), problem: string() },
+      {
+        description:
+          "Records that may match, but could not be decoded; with the place and the problem of the first.",
+      },
+    ),
   ),
   hasMissed: optional(
     boolean({ description: "True if records were deleted before the search came to them." }),

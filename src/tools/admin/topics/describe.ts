@@ -44,11 +44,16 @@ const topicSummary = named(
     sizeBytes: optional(
       integer({ description: "Only on request: the size of its replicas on the running brokers." }),
     ),
-    retention: optional(struct({
-      cleanupPolicy: string(),
-      ms: string({ description: "The value of `retention.ms`." }),
-      bytes: string({ description: "The value of `retention.bytes`." }),
-    }, { description: "Only on request, and if the user may describe the topic's configs." })),
+    retention: optional(
+      struct(
+        {
+          cleanupPolicy: string(),
+          ms: string({ description: "The value of `retention.ms`." }),
+          bytes: string({ description: "The value of `retention.bytes`." }),
+        },
+        { description: "Only on request, and if the user may describe the topic's configs." },
+      ),
+    ),
   }),
 );
 

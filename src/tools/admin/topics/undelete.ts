@@ -235,7 +235,7 @@ function mustHaveRecords({ deleted, partitions }: Undelete): void {
 function hasAllShards(notes: readonly BrokerNote[]): boolean {
   return (["offsets", "queues"] as const).every((part) =>
     new Set(notes.flatMap((note) => note[part].shards)).size >=
-      Math.max(...notes.map((note) => note[part].shardCount))
+    Math.max(...notes.map((note) => note[part].shardCount))
   );
 }
 

@@ -58,17 +58,20 @@ export class Watch {
     const user = userOf(sender);
     if (!this.#slots.admits(user) || this.#context.stopping.aborted) return null;
     let watcher: Watcher;
-    return new ReadableStream<Uint8Array<ArrayBuffer>>({
-      start: (sink) => {
-        watcher = { sender, sink, layoutKey: "" };
-        this.#watchers.add(watcher);
-        this.#slots.take(user);
-        this.#startSampling();
+    return new ReadableStream<Uint8Array<ArrayBuffer>>(
+      {
+        start: (sink) => {
+          watcher = { sender, sink, layoutKey: "" };
+          this.#watchers.add(watcher);
+          this.#slots.take(user);
+          this.#startSampling();
+        },
+        cancel: () => {
+          if (this.#watchers.delete(watcher)) this.#slots.release(user);
+        },
       },
-      cancel: () => {
-        if (this.#watchers.delete(watcher)) this.#slots.release(user);
-      },
-    }, { highWaterMark: MAX_UNREAD });
+      { highWaterMark: MAX_UNREAD },
+    );
   }
 
   #startSampling(): void {

@@ -88,14 +88,18 @@ export class RegistryServer {
   ): void {
     const path = pathOf(url);
     if (method === "GET" && SETTINGS_PATH.test(path)) return;
-    this.#refusals.info("the schema registry refused a request", {
-      method,
-      path,
-      error: code,
-      reason: message,
-      host: client?.remote.host,
-      user: client && principalText(client.principal),
-    }, { subject: `${method} ${path} ${code}` });
+    this.#refusals.info(
+      "the schema registry refused a request",
+      {
+        method,
+        path,
+        error: code,
+        reason: message,
+        host: client?.remote.host,
+        user: client && principalText(client.principal),
+      },
+      { subject: `${method} ${path} ${code}` },
+    );
   }
 
   async #run(request: HttpRequest, sender: Sender): Promise<unknown> {

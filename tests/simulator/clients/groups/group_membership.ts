@@ -26,17 +26,22 @@ export class GroupMembership extends Membership {
   generation = -1;
 
   async join(): Promise<number[] | null> {
-    const response = await this.session.sendToCoordinator(this.groupId, joinGroup, {
-      groupId: this.groupId,
-      sessionTimeoutMs: SESSION_TIMEOUT_MS,
-      rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS,
-      memberId: this.memberId,
-      protocolType: PROTOCOL_TYPE,
-      protocols: [{
-        name: PROTOCOL,
-        metadata: encode(consumerProtocolSubscription, { topics: [this.topic.name] }),
-      }],
-    }, { timeoutMs: REBALANCE_TIMEOUT_MS + 3000 });
+    const response = await this.session.sendToCoordinator(
+      this.groupId,
+      joinGroup,
+      {
+        groupId: this.groupId,
+        sessionTimeoutMs: SESSION_TIMEOUT_MS,
+        rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS,
+        memberId: this.memberId,
+        protocolType: PROTOCOL_TYPE,
+        protocols: [{
+          name: PROTOCOL,
+          metadata: encode(consumerProtocolSubscription, { topics: [this.topic.name] }),
+        }],
+      },
+      { timeoutMs: REBALANCE_TIMEOUT_MS + 3000 },
+    );
     if (response === null) return null;
     if (response.errorCode === ErrorCode.MEMBER_ID_REQUIRED) {
       this.memberId = response.memberId;
@@ -53,14 +58,19 @@ export class GroupMembership extends Membership {
 
   async #sync(joined: Joined): Promise<number[] | null> {
     const assignments = joined.leader === this.memberId ? this.#assign(joined) : [];
-    const response = await this.session.sendToCoordinator(this.groupId, syncGroup, {
-      groupId: this.groupId,
-      generationId: this.generation,
-      memberId: this.memberId,
-      protocolType: PROTOCOL_TYPE,
-      protocolName: PROTOCOL,
-      assignments,
-    }, { timeoutMs: REBALANCE_TIMEOUT_MS + 3000 });
+    const response = await this.session.sendToCoordinator(
+      this.groupId,
+      syncGroup,
+      {
+        groupId: this.groupId,
+        generationId: this.generation,
+        memberId: this.memberId,
+        protocolType: PROTOCOL_TYPE,
+        protocolName: PROTOCOL,
+        assignments,
+      },
+      { timeoutMs: REBALANCE_TIMEOUT_MS + 3000 },
+    );
     if (response === null) return null;
     if (response.errorCode !== ErrorCode.NONE) {
       this.onError(response.errorCode);

@@ -66,16 +66,21 @@ export class CommittedReader {
       fetchOffset: position,
       partitionMaxBytes: maxBytes,
     };
-    const response = await this.#session.sendOn(near ?? leader.connection, fetch, {
-      maxWaitMs,
-      minBytes: 1,
-      maxBytes,
-      isolationLevel: READ_COMMITTED,
-      rackId: this.#rackId,
-      sessionEpoch: -1,
-      topics: [{ topic: topic.name, topicId: topic.id, partitions: [wanted] }],
-      forgottenTopicsData: [],
-    }, { timeoutMs: maxWaitMs + 3000 });
+    const response = await this.#session.sendOn(
+      near ?? leader.connection,
+      fetch,
+      {
+        maxWaitMs,
+        minBytes: 1,
+        maxBytes,
+        isolationLevel: READ_COMMITTED,
+        rackId: this.#rackId,
+        sessionEpoch: -1,
+        topics: [{ topic: topic.name, topicId: topic.id, partitions: [wanted] }],
+        forgottenTopicsData: [],
+      },
+      { timeoutMs: maxWaitMs + 3000 },
+    );
     const answer = response?.responses[0]?.partitions[0];
     if (answer?.errorCode !== ErrorCode.NONE) {
       this.#follower = -1;
@@ -118,12 +123,15 @@ export class CommittedReader {
       | null;
   }): ReadCommitted[] {
     const { findings } = this.#context.world;
-    const fetched = new FetchedRecords({ topic: this.topic.name, partition: this.partition }, {
-      records: answer.records ?? new Uint8Array(0),
-      fromOffset: this.position,
-      highWatermark: answer.highWatermark,
-      abortedTransactions: answer.abortedTransactions ?? [],
-    });
+    const fetched = new FetchedRecords(
+      { topic: this.topic.name, partition: this.partition },
+      {
+        records: answer.records ?? new Uint8Array(0),
+        fromOffset: this.position,
+        highWatermark: answer.highWatermark,
+        abortedTransactions: answer.abortedTransactions ?? [],
+      },
+    );
     const found: ReadCommitted[] = [];
     fetched.forEach((record) => {
       const name = nameOfRecord(record);

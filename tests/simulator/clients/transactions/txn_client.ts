@@ -69,10 +69,12 @@ export class TxnClient {
 
   /** Initializes the transactional id: its open transaction is aborted, and its previous producer is fenced. */
   async init(transactionTimeoutMs: number): Promise<boolean> {
-    const response = await this.#coordinator.sendToCoordinator(this.transactionalId, initProducerId, {
-      transactionalId: this.transactionalId,
-      transactionTimeoutMs,
-    }, { version: this.#raisesEpoch ? 5 : 4 });
+    const response = await this.#coordinator.sendToCoordinator(
+      this.transactionalId,
+      initProducerId,
+      { transactionalId: this.transactionalId, transactionTimeoutMs },
+      { version: this.#raisesEpoch ? 5 : 4 },
+    );
     this.#note("init", response?.errorCode ?? -1, response?.producerEpoch ?? -1);
     if (response?.errorCode !== ErrorCode.NONE) {
       this.#coordinator.forgetCoordinator();

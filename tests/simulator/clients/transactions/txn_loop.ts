@@ -110,10 +110,10 @@ export class TxnLoop extends SessionClient {
     const txn = this.#plan.transactions.begin(`${this.name}#${this.#txns++}`);
     const isWritten = await this.#write(txn, records) &&
       await this.#client.sendPosition(GROUP, {
-          topic: reader.topic,
-          partition: reader.partition,
-          offset: reader.position,
-        }) ===
+        topic: reader.topic,
+        partition: reader.partition,
+        offset: reader.position,
+      }) ===
         "done";
     if (context.phase === "faults" && prng.chance(0.05)) return false;
     txn.isAsked = isWritten && prng.chance(0.9);

@@ -157,9 +157,11 @@ Deno.test("dump: the output for every file of a data directory written by Apache
   const paths: string[] = [];
   for (const { name, isDirectory } of Deno.readDirSync(directory)) {
     if (!isDirectory) paths.push(`${directory}/${name}`);
-    else {for (const inside of Deno.readDirSync(`${directory}/${name}`)) {
+    else {
+      for (const inside of Deno.readDirSync(`${directory}/${name}`)) {
         paths.push(`${directory}/${name}/${inside.name}`);
-      }}
+      }
+    }
   }
   assert.ok(paths.length > 80);
   const { code, stdout, stderr } = await runCommand(["log", "dump", "--uncommitted", ...paths], {

@@ -26,10 +26,10 @@ function joined(...parts: Uint8Array[]): Uint8Array {
 }
 
 const at = { timestamp: 1_700_000_000_000 };
-const first = batch([{ ...at, key: "k", value: "one", headers: [["h", "v"]] }, {
-  ...at,
-  value: new Uint8Array([0, 255]),
-}]);
+const first = batch([
+  { ...at, key: "k", value: "one", headers: [["h", "v"]] },
+  { ...at, value: new Uint8Array([0, 255]) },
+]);
 const second = batch([{ ...at, key: "k", value: null }], { baseOffset: 2 });
 const third = batch([{ ...at, value: "three" }], { baseOffset: 3 });
 

@@ -273,14 +273,10 @@ Deno.test("verify: a missing index file is reported as informational, with exit 
     position: null,
     message: "the index is missing; the broker will rebuild it",
   });
-  assert.deepEqual({ ...summary, seconds: 0 }, {
-    type: "summary",
-    directory: found.directory,
-    ...counts,
-    damages: 0,
-    notes: 1,
-    seconds: 0,
-  });
+  assert.deepEqual(
+    { ...summary, seconds: 0 },
+    { type: "summary", directory: found.directory, ...counts, damages: 0, notes: 1, seconds: 0 },
+  );
 });
 
 Deno.test("verify: refuses a directory that is not a data directory", async () => {

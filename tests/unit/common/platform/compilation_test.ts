@@ -6,10 +6,10 @@ Deno.test("compilation is delayed only while the process uses little CPU time, a
   const time = new ManualTime();
   const cpu = { userMs: 900, systemMs: 0 };
   const factors: number[] = [];
-  compileWhenBusy({ clock: time.clock, timers: time }, {
-    cpu: () => cpu,
-    delayCompilation: (factor) => void factors.push(factor),
-  });
+  compileWhenBusy(
+    { clock: time.clock, timers: time },
+    { cpu: () => cpu, delayCompilation: (factor) => void factors.push(factor) },
+  );
   for (const usedMs of [2, 3, 60, 1, 60, 1, 1]) {
     cpu.userMs += usedMs;
     time.advance(250);

@@ -63,10 +63,10 @@ Deno.test("requests: reusing the receive buffer changes no decoded field except 
     const before = structuredClone(body);
     frame.fill(0xdb);
     assert.deepEqual(body, before, message.name);
-    withBytes += JSON.stringify(body, (_, value) =>
-        value instanceof Uint8Array ? "BYTES" : value).includes("BYTES")
-      ? 1
-      : 0;
+    withBytes +=
+      JSON.stringify(body, (_, value) => value instanceof Uint8Array ? "BYTES" : value).includes("BYTES")
+        ? 1
+        : 0;
   }
   assert.ok(withBytes > 20, `${withBytes} requests with bytes`);
 });

@@ -236,9 +236,11 @@ Deno.test("a JSON reader schema fills in the defaults of every subschema that ap
     [{ allOf: [has("a"), has("b")] }, {}, { a: 1, b: 1 }],
     [has("a", { allOf: [{ default: 1 }] }), {}, { a: 1 }],
     [{ ...has("a", { default: 2 }), allOf: [has("a")] }, {}, { a: 2 }],
-    [{ $schema, ...has("t", { $ref: "#x" }), $defs: { x: { $anchor: "x", ...has("a") } } }, { t: {} }, {
-      t: { a: 1 },
-    }],
+    [
+      { $schema, ...has("t", { $ref: "#x" }), $defs: { x: { $anchor: "x", ...has("a") } } },
+      { t: {} },
+      { t: { a: 1 } },
+    ],
     [{ ...has("a", { $ref: "#x" }), definitions: { x: { $id: "#x", default: 1 } } }, {}, { a: 1 }],
     [has("t", { $ref: "other.json" }), { t: {} }, { t: { o: 1 } }],
     [has("t", { oneOf: [{ type: "null" }, has("a")] }), { t: {} }, { t: { a: 1 } }],
@@ -246,10 +248,11 @@ Deno.test("a JSON reader schema fills in the defaults of every subschema that ap
     [{ anyOf: [{ type: "null" }, { ...has("a"), required: ["a"] }] }, {}, { a: 1 }],
     [{ if: { required: ["k"] }, then: has("a"), else: has("b") }, {}, { b: 1 }],
     [{ $schema, dependentSchemas: { k: has("a"), j: has("b") } }, { k: 0 }, { k: 0, a: 1 }],
-    [{ patternProperties: { "^x": has("a") }, additionalProperties: has("b") }, { x: {}, y: {} }, {
-      x: { a: 1 },
-      y: { b: 1 },
-    }],
+    [
+      { patternProperties: { "^x": has("a") }, additionalProperties: has("b") },
+      { x: {}, y: {} },
+      { x: { a: 1 }, y: { b: 1 } },
+    ],
     [{ $schema, prefixItems: [has("a")], items: has("b") }, [{}, {}], [{ a: 1 }, { b: 1 }]],
     [{ items: [has("a")], additionalItems: has("b") }, [{}, {}], [{ a: 1 }, { b: 1 }]],
     [{ properties: { a: { default: 1 }, t: { $ref: "#" } } }, { t: {} }, { a: 1, t: { a: 1 } }],

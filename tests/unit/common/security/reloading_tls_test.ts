@@ -52,10 +52,11 @@ Deno.test("a reloaded certificate does not replace the valid certificate in use 
   const { world, kept } = await watch(await authority.issue("node", { days: 100 }));
   const valid = kept.context;
   for (const fromMs of [world.nowMs - 200 * DAY_MS, world.nowMs + 2 * DAY_MS]) {
-    world.identity = await issue(authority.identity, { commonName: "node", hosts: [] }, {
-      fromMs,
-      days: 100,
-    });
+    world.identity = await issue(
+      authority.identity,
+      { commonName: "node", hosts: [] },
+      { fromMs, days: 100 },
+    );
     await kept.renew();
     assert.equal(kept.context, valid);
     assert.deepEqual(world.logged.splice(0), ["cannot use the new certificates; keeping the previous ones"]);

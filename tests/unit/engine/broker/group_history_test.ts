@@ -5,11 +5,10 @@ import { GroupHistory } from "../../../../src/engine/broker/groups/group_history
 import { silentLogger } from "../../../../src/common/core/logger.ts";
 
 const newHistory = (sources: Partial<ConstructorParameters<typeof GroupHistory>[1]> = {}) =>
-  new GroupHistory({ clock: { monotonicMs: () => 0 }, logger: silentLogger }, {
-    readers: { receivedBy: () => null },
-    hasGroup: () => true,
-    ...sources,
-  });
+  new GroupHistory(
+    { clock: { monotonicMs: () => 0 }, logger: silentLogger },
+    { readers: { receivedBy: () => null }, hasGroup: () => true, ...sources },
+  );
 
 Deno.test("a group's history keeps only the last five events of each kind, and is cleared when the group is deleted", () => {
   const history = newHistory();

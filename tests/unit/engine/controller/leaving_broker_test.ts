@@ -29,10 +29,13 @@ Deno.test("assigning a new replica to a cordoned broker is refused, but its exis
     validateOnly: false,
   });
   for (const { errorCode, errorMessage } of [created.topics[0]!, grown.results[0]!, await reassign(0)]) {
-    assert.deepEqual([errorCode, errorMessage], [
-      ErrorCode.INVALID_REPLICA_ASSIGNMENT,
-      "The manual partition assignment includes broker 2, but all its log directories are cordoned.",
-    ]);
+    assert.deepEqual(
+      [errorCode, errorMessage],
+      [
+        ErrorCode.INVALID_REPLICA_ASSIGNMENT,
+        "The manual partition assignment includes broker 2, but all its log directories are cordoned.",
+      ],
+    );
   }
   assert.equal((await reassign(1)).errorCode, ErrorCode.NONE, "a replica that is there may stay");
   await world.heartbeat(2, epoch);

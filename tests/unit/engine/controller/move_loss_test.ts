@@ -49,9 +49,11 @@ Deno.test("rebalancing moves partitions to a new broker if that broker's default
   assert.deepEqual(await outcomeOf(await joined([{}, {}])), [2]);
   assert.deepEqual(await outcomeOf(await joined([SHORT, {}])), [2]);
   for (
-    const configs of [{ "retention.ms": "432000000" }, { "retention.ms": "-1" }, {
-      "cleanup.policy": "compact",
-    }]
+    const configs of [
+      { "retention.ms": "432000000" },
+      { "retention.ms": "-1" },
+      { "cleanup.policy": "compact" },
+    ]
   ) {
     assert.deepEqual(await outcomeOf(await joined([{}, SHORT], { configs })), [2]);
   }

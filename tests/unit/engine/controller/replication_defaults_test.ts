@@ -93,10 +93,10 @@ Deno.test("configured defaults are kept, and a cluster without automatic replica
   await configured.world.createTopic("t", UNNAMED);
   await configured.world.createTopic("three", { replicationFactor: 3 });
   await configured.pass(5_000);
-  assert.deepEqual(["t", "three"].map((name) => replicationOf(configured, name)), [[1, undefined], [
-    3,
-    undefined,
-  ]]);
+  assert.deepEqual(["t", "three"].map((name) => replicationOf(configured, name)), [
+    [1, undefined],
+    [3, undefined],
+  ]);
   await configured.world.controller.shutdown();
 
   const brokers = await Brokers.start(3, { "default.replication.automatic": false });
@@ -104,10 +104,10 @@ Deno.test("configured defaults are kept, and a cluster without automatic replica
   await set(brokers, [BROKER, ""], ["default.replication.automatic", "true"]);
   await brokers.world.createTopic("after", UNNAMED);
   await brokers.pass(5_000);
-  assert.deepEqual(["before", "after"].map((name) => replicationOf(brokers, name)), [[1, undefined], [
-    3,
-    "2",
-  ]]);
+  assert.deepEqual(["before", "after"].map((name) => replicationOf(brokers, name)), [
+    [1, undefined],
+    [3, "2"],
+  ]);
   await brokers.world.controller.shutdown();
 });
 

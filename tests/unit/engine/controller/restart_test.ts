@@ -28,10 +28,10 @@ Deno.test("topics, topic ids and configs survive a restart, and producer id allo
   const second = await world.ask(allocateProducerIds, { brokerId: 1, brokerEpoch: epoch });
   const third = await world.ask(allocateProducerIds, { brokerId: 1, brokerEpoch: epoch });
   assert.ok(second.producerIdStart > 1000, `${second.producerIdStart}`);
-  assert.deepEqual([first.producerIdStart, third.producerIdStart], [
-    0,
-    Number(second.producerIdStart) + 1000,
-  ]);
+  assert.deepEqual(
+    [first.producerIdStart, third.producerIdStart],
+    [0, Number(second.producerIdStart) + 1000],
+  );
   await world.controller.shutdown();
 });
 
@@ -89,10 +89,10 @@ Deno.test("CreateTopics gets KAFKA_STORAGE_ERROR while the controller's disk is 
 
 Deno.test("a disk failure stops the controller, and no pending change is acknowledged", async () => {
   for (
-    const [failing, errorCode] of [["sync", ErrorCode.NOT_CONTROLLER], [
-      "write",
-      ErrorCode.KAFKA_STORAGE_ERROR,
-    ]]
+    const [failing, errorCode] of [
+      ["sync", ErrorCode.NOT_CONTROLLER],
+      ["write", ErrorCode.KAFKA_STORAGE_ERROR],
+    ]
   ) {
     const world = await World.start();
     await world.addBroker(1);

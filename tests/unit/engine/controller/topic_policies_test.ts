@@ -259,10 +259,13 @@ Deno.test("a policy checks the automatic replication factor and the automatic mi
   await setConfig(world, "", "default.replication.automatic", "true");
   await setConfig(world, "", "topic.policy.a.", "min.replication.factor=3");
   await setConfig(world, "", "topic.policy.b.", "min.insync.replicas=2..");
-  assert.deepEqual([(await create(world, "a.1")).errorMessage, (await create(world, "b.1")).errorMessage], [
-    "Topic 'a.1' violates topic.policy.a.: the rule is min.replication.factor=3, and the topic would have 2",
-    "Topic 'b.1' violates topic.policy.b.: the rule is min.insync.replicas=2.., and the topic would have the default 1",
-  ]);
+  assert.deepEqual(
+    [(await create(world, "a.1")).errorMessage, (await create(world, "b.1")).errorMessage],
+    [
+      "Topic 'a.1' violates topic.policy.a.: the rule is min.replication.factor=3, and the topic would have 2",
+      "Topic 'b.1' violates topic.policy.b.: the rule is min.insync.replicas=2.., and the topic would have the default 1",
+    ],
+  );
   await world.addBroker(3);
   for (const name of ["a.1", "b.1"]) assert.equal((await create(world, name)).errorCode, NONE);
   assert.equal((await reassign(world, "b.1", [1, 2])).errorCode, POLICY_VIOLATION);

@@ -57,9 +57,10 @@ Deno.test("gossip: an isolated node is declared dead, and never declares any oth
     world.run(SETTLED_MS);
     world.passes = (from, to) => from !== 1 && to !== 1;
     world.run(20_000);
-    assert.deepEqual([
-      ...new Set(world.beliefs.filter((one) => one.standing === "dead").map((one) => one.of)),
-    ], [1]);
+    assert.deepEqual(
+      [...new Set(world.beliefs.filter((one) => one.standing === "dead").map((one) => one.of))],
+      [1],
+    );
   }
 });
 

@@ -203,12 +203,10 @@ Deno.test("a corrupt batch in an old segment fails only the reads that reach it"
     const read = log.read(offset, 200, { upTo: 8, minOneBatch: true });
     return read.kind === "cold" ? (await read.load()).kind : read.kind;
   };
-  assert.deepEqual([await load(0), await load(1), await load(2), await load(7)], [
-    "records",
-    "corrupt-message",
-    "records",
-    "records",
-  ]);
+  assert.deepEqual(
+    [await load(0), await load(1), await load(2), await load(7)],
+    ["records", "corrupt-message", "records", "records"],
+  );
   assert.equal(log.offline, null);
 });
 

@@ -400,10 +400,10 @@ Deno.test("deletions that were pending when the process stopped are finished at 
   manager.delete("a", 0);
   await manager.close();
   const again = await open({ disk });
-  assert.deepEqual([again.manager.count, disk.list("/data").some(({ name }) => name.endsWith("-delete"))], [
-    0,
-    false,
-  ]);
+  assert.deepEqual(
+    [again.manager.count, disk.list("/data").some(({ name }) => name.endsWith("-delete"))],
+    [0, false],
+  );
 });
 
 Deno.test("the log manager does not load __cluster_metadata, -future or lost+found directories as logs", async () => {
@@ -632,10 +632,10 @@ Deno.test("a shutdown that times out writes no clean shutdown marker, and the ne
   assert.deepEqual(events.map(({ kind }) => kind), ["unflushed"]);
   assert.equal(disk.exists("/data/.kafka_cleanshutdown"), false);
   const second = await open({ disk });
-  assert.deepEqual([...second.manager.logs()].map((log) => [log.name, log.logEndOffset]), [["a-0", 5], [
-    "b-0",
-    5,
-  ]]);
+  assert.deepEqual([...second.manager.logs()].map((log) => [log.name, log.logEndOffset]), [
+    ["a-0", 5],
+    ["b-0", 5],
+  ]);
   await second.manager.close({ withinMs: 1000 });
   assert.equal(disk.exists("/data/.kafka_cleanshutdown"), true);
 });

@@ -77,12 +77,10 @@ Deno.test("a full truncation empties the log and its leader epochs, and appends 
   const { log } = await openTinyLog(disk);
   fill(log, 30);
   await log.truncateFullyAndStartAt(1000);
-  assert.deepEqual([log.logStartOffset, log.logEndOffset, log.segments.count, log.sizeBytes], [
-    1000,
-    1000,
-    1,
-    0,
-  ]);
+  assert.deepEqual(
+    [log.logStartOffset, log.logEndOffset, log.segments.count, log.sizeBytes],
+    [1000, 1000, 1, 0],
+  );
   assert.deepEqual(log.epochs.entries, []);
   fill(log, 2);
   await log.truncateFullyAndStartAt(7);

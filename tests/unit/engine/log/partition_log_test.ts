@@ -44,24 +44,27 @@ Deno.test("an append sets the offsets and the leader epoch, and keeps the checks
 
 Deno.test("LogAppendTime gives all records the time of the append", async () => {
   const time = new ManualTime();
-  const { log } = await openTinyLog(new CrashDisk(), { config: { messageTimestampType: "LogAppendTime" } }, {
-    time,
-  });
+  const { log } = await openTinyLog(
+    new CrashDisk(),
+    { config: { messageTimestampType: "LogAppendTime" } },
+    { time },
+  );
   assert.equal(appended(log.append(batchOf(["a"], { timestamp: 5 }), leader)).logAppendTimeMs, time.nowMs);
   const bytes = await readBytes(log, 0);
   const batch = new BatchView(bytes);
-  assert.deepEqual([batch.timestampType, batch.maxTimestamp, verifyBatch(bytes, 0)], [
-    "LogAppendTime",
-    time.nowMs,
-    null,
-  ]);
+  assert.deepEqual(
+    [batch.timestampType, batch.maxTimestamp, verifyBatch(bytes, 0)],
+    ["LogAppendTime", time.nowMs, null],
+  );
 });
 
 Deno.test("with LogAppendTime, a duplicate batch gets the timestamp of the original append in its result", async () => {
   const time = new ManualTime();
-  const { log } = await openTinyLog(new CrashDisk(), { config: { messageTimestampType: "LogAppendTime" } }, {
-    time,
-  });
+  const { log } = await openTinyLog(
+    new CrashDisk(),
+    { config: { messageTimestampType: "LogAppendTime" } },
+    { time },
+  );
   const append = () =>
     appended(log.append(batchOf(["a"], { producerId: 7, producerEpoch: 0, baseSequence: 0 }), leader));
   const { logAppendTimeMs } = append();
@@ -141,12 +144,10 @@ Deno.test("a read before the log start or beyond the log end gets OFFSET_OUT_OF_
   const { log } = await openTinyLog(new CrashDisk());
   appended(log.append(batchOf(["a", "b", "c"]), leader));
   const kindAt = (offset: number) => log.read(offset, 100, { upTo: Infinity, minOneBatch: true }).kind;
-  assert.deepEqual([kindAt(-1), kindAt(0), kindAt(3), kindAt(4)], [
-    "offset-out-of-range",
-    "records",
-    "records",
-    "offset-out-of-range",
-  ]);
+  assert.deepEqual(
+    [kindAt(-1), kindAt(0), kindAt(3), kindAt(4)],
+    ["offset-out-of-range", "records", "records", "offset-out-of-range"],
+  );
   assert.equal((await readBytes(log, 3)).length, 0);
 });
 

@@ -59,12 +59,10 @@ Deno.test("a large metadata batch is replayed over several event-loop iterations
     seen.add(loader.image.configs.size);
     assert.equal(commits.nextOffset, 0);
   });
-  assert.deepEqual({ applied, size, next, seen: [...seen] }, {
-    applied: [MANY],
-    size: MANY,
-    next: MANY,
-    seen: [0],
-  });
+  assert.deepEqual(
+    { applied, size, next, seen: [...seen] },
+    { applied: [MANY], size: MANY, next: MANY, seen: [0] },
+  );
   assert.ok(most > 0 && most <= MOST, `${most} records in one turn`);
 });
 

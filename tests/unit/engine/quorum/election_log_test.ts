@@ -82,9 +82,11 @@ Deno.test("votes are logged with their candidate, and a repeated refusal only on
       lastOffset: offset(1),
     };
     const reply = { type: "vote" as const, errorCode: 0, leaderId: NO_NODE, leaderEpoch: leaderEpoch(epoch) };
-    step({ type: "request", token: 1, request }, ["unattached", NO_NODE, 6], [
-      { type: "reply", token: 1, reply: { ...reply, leaderEndpoints: [], voteGranted } },
-    ]);
+    step(
+      { type: "request", token: 1, request },
+      ["unattached", NO_NODE, 6],
+      [{ type: "reply", token: 1, reply: { ...reply, leaderEndpoints: [], voteGranted } }],
+    );
   };
   ask(true, 6);
   ask(false, 5);

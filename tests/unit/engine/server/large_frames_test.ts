@@ -66,24 +66,28 @@ function arriving(bytes: Uint8Array, prng: Prng): Connection {
 }
 
 function connectionTo(stream: Connection, handlers: HandlerTable): ServerConnection {
-  return new ServerConnection(stream, { id: 1, listener: "TEST" }, {
-    apis: handlers,
-    login: null,
-    requestLog: new RequestLog({ clock: denoPlatform().clock, logger: silentLogger }),
-    refusals: new WarningLimiter({ clock: { monotonicMs: () => 0 }, logger: silentLogger }, perSecond(1)),
-    repeatedRefusals: new WarningLimiter(
-      { clock: { monotonicMs: () => 0 }, logger: silentLogger },
-      perSecond(1),
-    ),
-    clock: denoPlatform().clock,
-    timers: denoPlatform().timers,
-    logger: silentLogger,
-    stats: new ServerStats(),
-    buffers: new BufferPool(),
-    maxRequestBytes: 10_000_000,
-    maxInFlight: 8,
-    isShared: false,
-  });
+  return new ServerConnection(
+    stream,
+    { id: 1, listener: "TEST" },
+    {
+      apis: handlers,
+      login: null,
+      requestLog: new RequestLog({ clock: denoPlatform().clock, logger: silentLogger }),
+      refusals: new WarningLimiter({ clock: { monotonicMs: () => 0 }, logger: silentLogger }, perSecond(1)),
+      repeatedRefusals: new WarningLimiter(
+        { clock: { monotonicMs: () => 0 }, logger: silentLogger },
+        perSecond(1),
+      ),
+      clock: denoPlatform().clock,
+      timers: denoPlatform().timers,
+      logger: silentLogger,
+      stats: new ServerStats(),
+      buffers: new BufferPool(),
+      maxRequestBytes: 10_000_000,
+      maxInFlight: 8,
+      isShared: false,
+    },
+  );
 }
 
 Deno.test("100 pipelined requests beyond the in-flight limit get responses in order, with randomized socket reads and writes", async () => {

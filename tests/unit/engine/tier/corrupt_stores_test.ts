@@ -228,10 +228,10 @@ Deno.test("tier: a corrupt batch in a remote segment fails with a CRC mismatch, 
   const bytes = objects.get(keys(LOG)[0]!)!;
   bytes[bytes.length >> 1]! ^= 1;
   const tier = leader();
-  assert.deepEqual([await readStored(tier, 0, 10), await readStored(tier, 20, 30)], [
-    range(0, 10),
-    range(20, 30),
-  ]);
+  assert.deepEqual(
+    [await readStored(tier, 0, 10), await readStored(tier, 20, 30)],
+    [range(0, 10), range(20, 30)],
+  );
   await assert.rejects(readStored(tier, 10, 20), /crc mismatch at offset 10/);
 });
 

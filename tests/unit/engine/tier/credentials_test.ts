@@ -36,13 +36,16 @@ function finderOf(sources: Partial<CredentialSources>) {
     return source.answer();
   };
   const warnings: string[] = [];
-  const finder = new CredentialFinder({ ...NO_SOURCES, ...sources }, {
-    disk: denoPlatform().disk,
-    clock: time.clock,
-    timers: time,
-    aws: { ...awsProviders, ofProfile: ask, ofWebIdentity: ask, ofContainer: ask, ofInstance: ask },
-    logger: { warn: (message) => warnings.push(message) },
-  });
+  const finder = new CredentialFinder(
+    { ...NO_SOURCES, ...sources },
+    {
+      disk: denoPlatform().disk,
+      clock: time.clock,
+      timers: time,
+      aws: { ...awsProviders, ofProfile: ask, ofWebIdentity: ask, ofContainer: ask, ofInstance: ask },
+      logger: { warn: (message) => warnings.push(message) },
+    },
+  );
   return { finder, time, source, warnings, now: async () => (await finder.find()).accessKeyId };
 }
 

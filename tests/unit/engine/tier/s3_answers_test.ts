@@ -171,10 +171,10 @@ Deno.test("s3: the completion of a multipart upload may take minutes, is retried
   );
   await bucketOf(begun, part, part, complete).store.put("a", large);
   for (
-    const [answer, reason] of [[error(200, "InternalError"), /InternalError/], [
-      content(""),
-      /without a confirmation/,
-    ]] as const
+    const [answer, reason] of [
+      [error(200, "InternalError"), /InternalError/],
+      [content(""), /without a confirmation/],
+    ] as const
   ) {
     const { store, asked } = bucketOf(begun, part, part, answer);
     await assert.rejects(store.put("a", large), reason);
@@ -238,10 +238,11 @@ Deno.test("s3: an upload of an object or part fails if the 200 response has no E
 
 Deno.test("s3: a throttled request is retried after one second, or after a capped Retry-After delay", async () => {
   for (
-    const [headers, waitMs] of [[{}, 1000], [{ "retry-after": "3" }, 3000], [
-      { "retry-after": "999" },
-      5000,
-    ]] as const
+    const [headers, waitMs] of [
+      [{}, 1000],
+      [{ "retry-after": "3" }, 3000],
+      [{ "retry-after": "999" }, 5000],
+    ] as const
   ) {
     const { store, time } = bucketOf(error(429, "SlowDown", headers), content("here"));
     const pauses: number[] = [];

@@ -170,9 +170,10 @@ Deno.test("writer: the lease of an idle cluster lasts 60 renewal intervals, and 
     if (isBusy) await old.put("orders/0/a.log", contentOf(new Uint8Array(1)));
     await rest(time, 1, old);
     const rebuilt = start(next(withRecovery(FIRST)));
-    assert.deepEqual([await rest(time, intervals, rebuilt), await rest(time, 1, rebuilt)], [["reads"], [
-      "writes",
-    ]]);
+    assert.deepEqual(
+      [await rest(time, intervals, rebuilt), await rest(time, 1, rebuilt)],
+      [["reads"], ["writes"]],
+    );
   }
 });
 

@@ -112,10 +112,10 @@ Deno.test("two independently compacted logs differ exactly if the final state of
         `${offset}:${key}${isTombstone ? "" : "=v"} ${random.below(2) === 0 ? "| " : ""}`
       ).join("") + "12:end=v"
     );
-    const steps = compareLogs({ source: logOf(source!), mirror: logOf(mirror!) }, {
-      isCompacted: true,
-      work,
-    });
+    const steps = compareLogs(
+      { source: logOf(source!), mirror: logOf(mirror!) },
+      { isCompacted: true, work },
+    );
     const isEqual = (await runSteps(steps, work)).difference === null;
     assert.equal(isEqual, finalState(sides[0]!) === finalState(sides[1]!), `${source} against ${mirror}`);
     outcomes.add(isEqual);

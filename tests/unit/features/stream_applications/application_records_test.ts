@@ -12,10 +12,10 @@ const alice = { type: "User", name: "alice" };
 
 function batchOf(options: BatchOptions): Uint8Array {
   const builder = new BatchBuilder(options);
-  const headers = [{ key: SENT_BY, value: encodeUtf8("User:admin") }, {
-    key: "flags",
-    value: encodeUtf8("{}"),
-  }];
+  const headers = [
+    { key: SENT_BY, value: encodeUtf8("User:admin") },
+    { key: "flags", value: encodeUtf8("{}") },
+  ];
   builder.append({ timestamp: 5, key: encodeUtf8("program/a"), value: encodeUtf8("text"), headers });
   builder.append({ timestamp: 6, key: encodeUtf8("pause/a"), value: null });
   return builder.build();

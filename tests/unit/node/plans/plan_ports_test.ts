@@ -291,10 +291,10 @@ Deno.test("with the variables of Bitnami's image, TLS requires a client certific
   };
   const clientAuthOf = async (more = {}) =>
     (await plansOf({ environment: { ...environment, ...more } })).listeners[0]!.tls!.clientAuth;
-  assert.deepEqual([await clientAuthOf(), await clientAuthOf({ KAFKA_TLS_CLIENT_AUTH: "none" })], [
-    "required",
-    "none",
-  ]);
+  assert.deepEqual(
+    [await clientAuthOf(), await clientAuthOf({ KAFKA_TLS_CLIENT_AUTH: "none" })],
+    ["required", "none"],
+  );
 });
 
 Deno.test("super.users may be a YAML list, also of subjects with commas", async () => {

@@ -194,9 +194,11 @@ Deno.test("a float or double field refuses a Decimal or bigint that it cannot ho
 
 Deno.test("an Avro reader fails if its type cannot hold the writer's number, or has another decimal scale", async () => {
   const read = (writer: unknown, reader: unknown, a: unknown) =>
-    received(avro({ name: "a", type: writer }), { typed: true, reader: avro({ name: "a", type: reader }) }, {
-      a,
-    });
+    received(
+      avro({ name: "a", type: writer }),
+      { typed: true, reader: avro({ name: "a", type: reader }) },
+      { a },
+    );
   assert.deepEqual(await read("long", "double", 5n), { got: [{ a: 5 }], warnings: "" });
   await assert.rejects(read("long", "double", 2n ** 53n + 1n), /a: the number 9007199254740993 is rounded/);
   await assert.rejects(read("int", "float", 16_777_217), /a: the number 16777217 is rounded/);

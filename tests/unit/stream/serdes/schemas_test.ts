@@ -156,9 +156,11 @@ Deno.test("a join finds rows of a table with schema keys, and repartitions by th
     const keyOf = (one: Order) => ({ id: one.customer });
     const join = (one: Order, { name }: Customer) => `${name}: ${one.total}`;
     if (isGlobal) orders.join(globalTable<Customer, Id>("customers", options), keyOf, join).to("out");
-    else {orders.selectKey(keyOf).join(table<Customer, Id>("customers", options), join).to("out", {
+    else {
+      orders.selectKey(keyOf).join(table<Customer, Id>("customers", options), join).to("out", {
         key: "json",
-      });}
+      });
+    }
   };
   const customerKey = encoded(registry, "customers-key", { id: "ann" });
   for (const isGlobal of [true, false]) {

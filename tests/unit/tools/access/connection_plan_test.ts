@@ -24,10 +24,10 @@ function command(lines: readonly string[], flags: Partial<AccessOptions> = {}): 
   const readFile = (path: string) => encodeUtf8(path === "client.properties" ? lines.join("\n") : path);
   const disk = { ...platform.disk, readFile, exists: () => false };
   const process = new FakeProcess({ args: [] });
-  return [{ clientConfig: "client.properties", set: [], ...flags }, {
-    process,
-    platform: { ...platform, disk },
-  }];
+  return [
+    { clientConfig: "client.properties", set: [], ...flags },
+    { process, platform: { ...platform, disk } },
+  ];
 }
 
 const configOf = (...given: Parameters<typeof command>) =>
@@ -83,12 +83,10 @@ Deno.test("the CA and the certificate of a kcat.conf act, and a flag replaces th
     "ssl.key.location=me.key",
   ]);
   const names = ["ssl.truststore.location", "ssl.keystore.certificate.chain", "ssl.keystore.key"] as const;
-  assert.deepEqual([planConnection(config).protocol, ...names.map((name) => config.get(name))], [
-    "SSL",
-    "ca.pem",
-    "me.crt",
-    "me.key",
-  ]);
+  assert.deepEqual(
+    [planConnection(config).protocol, ...names.map((name) => config.get(name))],
+    ["SSL", "ca.pem", "me.crt", "me.key"],
+  );
   assert.equal(configOf(["ssl.ca.pem=text"], { ca: "ca.pem" }).has("ssl.truststore.certificates"), false);
 });
 

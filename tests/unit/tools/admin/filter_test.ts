@@ -12,10 +12,10 @@ import { batch } from "../../../harness/batches.ts";
 import type { ReadableRecord } from "../../../../src/tools/registry/reading/readable_records.ts";
 
 function recordOf(key: string | null, value: string | null): ReadableRecord {
-  const headers = [{ key: "trace-id", value: encodeUtf8("old") }, {
-    key: "trace-id",
-    value: encodeUtf8("7"),
-  }];
+  const headers = [
+    { key: "trace-id", value: encodeUtf8("old") },
+    { key: "trace-id", value: encodeUtf8("7") },
+  ];
   const bytes = (text: string | null) => text === null ? null : encodeUtf8(text);
   return { offset: 5, timestamp: Date.UTC(2026, 0, 31), key: bytes(key), value: bytes(value), headers };
 }

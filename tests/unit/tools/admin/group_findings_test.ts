@@ -199,11 +199,10 @@ Deno.test("group diagnostics report an open transaction only if the group's offs
         nowMs,
       }),
     );
-  assert.deepEqual([found(4, 3_000), found(4, 30_000), found(5, 30_000)], [
-    "(open-transaction)",
-    "open-transaction",
-    "",
-  ]);
+  assert.deepEqual(
+    [found(4, 3_000), found(4, 30_000), found(5, 30_000)],
+    ["(open-transaction)", "open-transaction", ""],
+  );
 });
 
 Deno.test("group diagnostics report a lagging member that does not commit or does not fetch, unless its group has just committed", () => {

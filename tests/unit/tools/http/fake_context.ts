@@ -142,10 +142,10 @@ export function fakeContext(
     },
     metrics: { ...nobody, ...metrics },
     health: { checks: () => [] },
-    load: new HttpLoad({ maxRequests: 100, maxQueuedBytes: 1_000_000 }, {
-      monotonicMs: () => 0,
-      wallMs: () => 0,
-    }),
+    load: new HttpLoad(
+      { maxRequests: 100, maxQueuedBytes: 1_000_000 },
+      { monotonicMs: () => 0, wallMs: () => 0 },
+    ),
     past: () => ({ times: [], series: {} }),
     sampler: () => {
       throw new Error("these tests need no sampler");

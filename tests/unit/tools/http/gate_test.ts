@@ -109,11 +109,10 @@ Deno.test("an unknown path or a failing health check gets a problem+json respons
   const app = createProbes({ ...fakeContext({}).context, health } as unknown as HttpContext);
   const gate = gateOf({ probes: () => Promise.resolve(app), all: () => Promise.resolve(app) }, parts());
   for (
-    const [path, status, detail] of [["/health", 503, /no memory/], [
-      "/health/x",
-      404,
-      /health\/ready/,
-    ]] as const
+    const [path, status, detail] of [
+      ["/health", 503, /no memory/],
+      ["/health/x", 404, /health\/ready/],
+    ] as const
   ) {
     const response = fetchResponseOf(await gate(at(path), info));
     const problem = await response.json();

@@ -14,9 +14,11 @@ const value = { id: 7, schema: '"int"', references: null, ruleSet: { domainRules
 
 Deno.test("registry: unknown fields of a stored SCHEMA record are preserved when the record is decoded and re-encoded", () => {
   for (
-    const odd of [{ ruleSet: { domainRules: [{ name: "r", later: 1 }], enableAt: "CLIENT" } }, {
-      ruleSet: { domainRules: [null] },
-    }, { later: { a: 1 } }]
+    const odd of [
+      { ruleSet: { domainRules: [{ name: "r", later: 1 }], enableAt: "CLIENT" } },
+      { ruleSet: { domainRules: [null] } },
+      { later: { a: 1 } },
+    ]
   ) {
     const record = decode(key, { ...value, ...odd });
     assert.ok(record?.type === "SCHEMA" && record.value !== null);
@@ -27,9 +29,12 @@ Deno.test("registry: unknown fields of a stored SCHEMA record are preserved when
 
 Deno.test("registry: a malformed schema record is not served, but its id is never reused", () => {
   for (
-    const odd of [{ references: {} }, { references: [{ name: "b", subject: 5, version: 1 }] }, {
-      schema: null,
-    }, { id: "7" }]
+    const odd of [
+      { references: {} },
+      { references: [{ name: "b", subject: 5, version: 1 }] },
+      { schema: null },
+      { id: "7" },
+    ]
   ) {
     const state = new RegistryState();
     state.apply(decode(key, { ...value, ...odd })!);

@@ -229,16 +229,19 @@ class Incoming {
     }
     this.isRead = false;
     let isAllowed = false;
-    this.body = new ReadableStream({
-      pull: async (controller) => {
-        if (!isAllowed) await allow();
-        isAllowed = true;
-        const { done, value } = await body.next();
-        if (done !== true) return controller.enqueue(value);
-        this.isRead = true;
-        controller.close();
+    this.body = new ReadableStream(
+      {
+        pull: async (controller) => {
+          if (!isAllowed) await allow();
+          isAllowed = true;
+          const { done, value } = await body.next();
+          if (done !== true) return controller.enqueue(value);
+          this.isRead = true;
+          controller.close();
+        },
       },
-    }, { highWaterMark: 0 });
+      { highWaterMark: 0 },
+    );
   }
 }
 

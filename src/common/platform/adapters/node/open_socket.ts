@@ -12,11 +12,15 @@ export function openSocket(
     & { readonly signal: AbortSignal }
     & Pick<TcpNetConnectOpts, "allowHalfOpen" | "onread">,
 ): Promise<Socket> {
-  return connectToFirst(host, {
-    open: async (ip, signal) =>
-      await whenReady(connect({ host: ip, port, ...options }), "connect", { signal }),
-    close: (socket) => socket.destroy(),
-  }, { signal });
+  return connectToFirst(
+    host,
+    {
+      open: async (ip, signal) =>
+        await whenReady(connect({ host: ip, port, ...options }), "connect", { signal }),
+      close: (socket) => socket.destroy(),
+    },
+    { signal },
+  );
 }
 
 /** Waits for an event of a socket. Destroys the socket if it fails or `signal` is aborted before that. */

@@ -41,9 +41,8 @@ export function linked({ code, map, folder }: UserBundle): { code: string; impor
   const linkedLine = (line: string, index: number, lines: readonly string[]) =>
     line.replace(COMPUTED, (found, column: number) => {
       // Skips the match if no source map entry starts at its position. Such a match is inside a string or a comment.
-      const [, source, sourceLine = 0, sourceColumn] = decodedMappings(trace)[index]?.find(([start]) =>
-        start === column
-      ) ?? [];
+      const [, source, sourceLine = 0, sourceColumn] =
+        decodedMappings(trace)[index]?.find(([start]) => start === column) ?? [];
       if (source === undefined) return found;
       // The bundler renames `require` to `__require`, but some pre-bundled packages define their own `__require`. So a
       // call is rewritten only if the original source has `import` or `require` at this position.

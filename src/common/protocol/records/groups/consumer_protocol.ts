@@ -26,10 +26,11 @@ export const consumerProtocolSubscription = message("ConsumerProtocolSubscriptio
   fields: {
     topics: arrayOf(string, "0+"),
     userData: bytes("0+", { nullable: "0+", default: null }),
-    ownedPartitions: array("1+", {
-      topic: string("1+"),
-      partitions: arrayOf(int32, "1+"),
-    }, { optional: true }),
+    ownedPartitions: array(
+      "1+",
+      { topic: string("1+"), partitions: arrayOf(int32, "1+") },
+      { optional: true },
+    ),
     generationId: int32("2+", { default: -1 }),
     rackId: string("3+", { nullable: "3+", default: null }),
   },

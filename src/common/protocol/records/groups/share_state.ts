@@ -49,11 +49,11 @@ export const shareSnapshotValue = message("ShareSnapshotValue", {
       reason: string("0+", { nullable: "0+", default: null, tag: OWN_TAGS + 1 }),
     }),
     /** Sluice extension: if set, state batches list only unfinished records (coordinator/share/types.ts). */
-    checkpoint: struct("0+", {
-      endOffset: int64("0+"),
-      dueMs: int64("0+"),
-      dueOffset: int64("0+"),
-    }, { nullable: "0+", default: null, tag: OWN_TAGS }),
+    checkpoint: struct(
+      "0+",
+      { endOffset: int64("0+"), dueMs: int64("0+"), dueOffset: int64("0+") },
+      { nullable: "0+", default: null, tag: OWN_TAGS },
+    ),
     /** Sluice extension: the latest leader epochs of the state's log (coordinator/share/state_shard.ts). */
     epochs: array("0+", { epoch: int32("0+"), startOffset: int64("0+") }, { tag: OWN_TAGS + 1 }),
   },

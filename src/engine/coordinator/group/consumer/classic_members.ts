@@ -52,10 +52,11 @@ export function* joinConsumerGroup(
   }
   const admitted = request.memberId !== "" && instanceId !== null
     ? findStatic(group, { memberId, instanceId })
-    : findJoining(group, { memberId, instanceId }, {
-      maxSize: shard.config.consumer.maxSize,
-      isClassic: true,
-    });
+    : findJoining(
+      group,
+      { memberId, instanceId },
+      { maxSize: shard.config.consumer.maxSize, isClassic: true },
+    );
   if (typeof admitted === "number") return respond(admitted);
   if (isRefusal(admitted)) return respond(admitted.errorCode);
   const held = withIds(subscription.ownedPartitions ?? [], topics);
@@ -76,12 +77,11 @@ export function* joinConsumerGroup(
     rebalanceTimeoutMs: context.apiVersion < 1 ? request.sessionTimeoutMs : request.rebalanceTimeoutMs,
     classic: { sessionTimeoutMs: request.sessionTimeoutMs, protocols },
   };
-  const { records, member } = yield* planStep(shard, { ...admitted, group, begins: [] }, {
-    updated,
-    held,
-    topics,
-    matches: new Map(),
-  });
+  const { records, member } = yield* planStep(
+    shard,
+    { ...admitted, group, begins: [] },
+    { updated, held, topics, matches: new Map() },
+  );
   const onSettled = (errorCode: number) => {
     if (errorCode !== ErrorCode.NONE) return respond(appendErrorToResponse(errorCode));
     keepAlive(shard, group, member);

@@ -73,15 +73,18 @@ export function stepRestoreOffsets(shard: GroupShardState, event: RequestOf<"res
     !isBack || latest(topic, partition)?.topicId !== topicId
   )
     .map(({ partition, offset, metadata }) =>
-      offsetCommitRecord({ group: groupId, topic, partition }, {
-        offset,
-        leaderEpoch: -1,
-        metadata,
-        commitTimestamp: shard.now.wallMs,
-        expireTimestamp: -1,
-        topicId,
-        isLocal: false,
-      })
+      offsetCommitRecord(
+        { group: groupId, topic, partition },
+        {
+          offset,
+          leaderEpoch: -1,
+          metadata,
+          commitTimestamp: shard.now.wallMs,
+          expireTimestamp: -1,
+          topicId,
+          isLocal: false,
+        },
+      )
     );
   const onSettled = (errorCode: number) => shard.reply(token, { errorCode });
   if (records.length === 0) return onSettled(ErrorCode.NONE);
@@ -156,15 +159,20 @@ function readCommit(
       // An importer also commits an unchanged offset again, so that it does not expire.
       const isLocal = origin === "local" ||
         (current?.isLocal === true && partition.committedOffset === current.offset);
-      records.push(offsetCommitRecord({ group: request.groupId, topic: name, partition: partitionIndex }, {
-        offset: partition.committedOffset,
-        leaderEpoch: partition.committedLeaderEpoch,
-        metadata,
-        commitTimestamp,
-        expireTimestamp,
-        topicId,
-        isLocal,
-      }));
+      records.push(
+        offsetCommitRecord(
+          { group: request.groupId, topic: name, partition: partitionIndex },
+          {
+            offset: partition.committedOffset,
+            leaderEpoch: partition.committedLeaderEpoch,
+            metadata,
+            commitTimestamp,
+            expireTimestamp,
+            topicId,
+            isLocal,
+          },
+        ),
+      );
       return { partitionIndex, errorCode: ErrorCode.NONE };
     }),
   }));

@@ -87,17 +87,20 @@ export class BodyReader {
     try {
       bytes = request instanceof ReceivedRequest
         ? request.content ?? new Uint8Array(0)
-        : await this.#readWithinLimits(user, (onProgress) =>
-          length !== null && Number(length) <= PROGRESS_BYTES
-            ? request.arrayBuffer()
-            : readBounded(request, maxBytes, (bytes, total) => {
-              if (length === null) {
-                onPart(bytes, total);
-              }
-              if (total % PROGRESS_BYTES < bytes) {
-                onProgress();
-              }
-            }));
+        : await this.#readWithinLimits(
+          user,
+          (onProgress) =>
+            length !== null && Number(length) <= PROGRESS_BYTES
+              ? request.arrayBuffer()
+              : readBounded(request, maxBytes, (bytes, total) => {
+                if (length === null) {
+                  onPart(bytes, total);
+                }
+                if (total % PROGRESS_BYTES < bytes) {
+                  onProgress();
+                }
+              }),
+        );
       if (encodings.length > 0) {
         bytes = await unpacked(new Uint8Array(bytes), encodings, { loop: this.#parts, maxBytes });
         onPart(bytes.length, bytes.length);

@@ -73,29 +73,32 @@ export const registerMemberRoute = route({
     "A member whose heartbeat says `rejoin` registers again with its `memberId`. " +
     "The sender must be allowed to describe each topic.",
   params: { group: groupId },
-  body: struct({
-    topics: optional(
-      list(topicName, {
-        description: "The topics that the member subscribes to.",
-        minItems: 1,
-        maxItems: 1_000,
-      }),
-    ),
-    consumerId,
-    memberId: optional(
-      nullable(string({ description: "From an earlier response.", maxLength: MAX_ID_LENGTH })),
-    ),
-    groupInstanceId: instanceId,
-    sessionTimeoutMs: withDefault(
-      integer({
-        description: "The session timeout in milliseconds.",
-        minimum: 1_000,
-        maximum: 1_800_000,
-      }),
-      45_000,
-    ),
-    assignor: withDefault(oneOf(assignorNames), "range"),
-  }, { atLeastOne: ["topics", "consumerId"] }),
+  body: struct(
+    {
+      topics: optional(
+        list(topicName, {
+          description: "The topics that the member subscribes to.",
+          minItems: 1,
+          maxItems: 1_000,
+        }),
+      ),
+      consumerId,
+      memberId: optional(
+        nullable(string({ description: "From an earlier response.", maxLength: MAX_ID_LENGTH })),
+      ),
+      groupInstanceId: instanceId,
+      sessionTimeoutMs: withDefault(
+        integer({
+          description: "The session timeout in milliseconds.",
+          minimum: 1_000,
+          maximum: 1_800_000,
+        }),
+        45_000,
+      ),
+      assignor: withDefault(oneOf(assignorNames), "range"),
+    },
+    { atLeastOne: ["topics", "consumerId"] },
+  ),
   success: {
     status: 200,
     description: "The member is in the group.",

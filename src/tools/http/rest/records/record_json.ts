@@ -19,15 +19,20 @@ import {
 
 const usedSchema = named(
   "UsedSchema",
-  struct({
-    type: oneOf(SCHEMA_TYPES),
-    id: integer({ description: "Its id in the schema registry." }),
-    subject: optional(string()),
-    version: optional(
-      integer({ description: "Missing where `sluice dashboard` does not know it.", minimum: 1 }),
-    ),
-    message: optional(string({ description: "The Protobuf message, unless it is the first of its schema." })),
-  }, { description: "The schema that a key or value was written with." }),
+  struct(
+    {
+      type: oneOf(SCHEMA_TYPES),
+      id: integer({ description: "Its id in the schema registry." }),
+      subject: optional(string()),
+      version: optional(
+        integer({ description: "Missing where `sluice dashboard` does not know it.", minimum: 1 }),
+      ),
+      message: optional(
+        string({ description: "The Protobuf message, unless it is the first of its schema." }),
+      ),
+    },
+    { description: "The schema that a key or value was written with." },
+  ),
 );
 const decoded = (what: string) =>
   optional(anyJson({ description: `The decoded ${what}; missing without a schema.` }));

@@ -159,20 +159,23 @@ export class RecordStream {
 
   readable(): ReadableStream<Uint8Array<ArrayBuffer>> {
     const { topic, offsets, resets, warning } = this.#options;
-    return new ReadableStream<Uint8Array<ArrayBuffer>>({
-      start: (controller) => {
-        for (const [partition, offset] of offsets) this.#fetcher.add({ topic, partition }, offset);
-        // Sends an SSE comment at once, so that the client sees that the stream is open before the first record
-        // arrives.
-        const comment = `: ${topic}\n${warning === null ? "" : `: warning: ${warning}\n`}`;
-        controller.enqueue(encodeUtf8(resets.map(resetEvent).join("") + comment + this.#idLines()));
-        this.#controller = controller;
-        this.#rest.onStop(this.#close);
-        this.#startHeartbeats(controller);
+    return new ReadableStream<Uint8Array<ArrayBuffer>>(
+      {
+        start: (controller) => {
+          for (const [partition, offset] of offsets) this.#fetcher.add({ topic, partition }, offset);
+          // Sends an SSE comment at once, so that the client sees that the stream is open before the first record
+          // arrives.
+          const comment = `: ${topic}\n${warning === null ? "" : `: warning: ${warning}\n`}`;
+          controller.enqueue(encodeUtf8(resets.map(resetEvent).join("") + comment + this.#idLines()));
+          this.#controller = controller;
+          this.#rest.onStop(this.#close);
+          this.#startHeartbeats(controller);
+        },
+        pull: (controller) => this.#pull(controller),
+        cancel: () => this.#releaseResources(),
       },
-      pull: (controller) => this.#pull(controller),
-      cancel: () => this.#releaseResources(),
-    }, { highWaterMark: 1 });
+      { highWaterMark: 1 },
+    );
   }
 
   async #pull(controller: ReadableStreamDefaultController<Uint8Array<ArrayBuffer>>): Promise<void> {

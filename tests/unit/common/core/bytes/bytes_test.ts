@@ -266,31 +266,10 @@ Deno.test("a ByteWriter in zero-copy mode references a byte source's bytes inste
   writer.writeBytes(source);
   writer.writeInt8(1);
   assert.deepEqual(asked, [false, true]);
-  assert.deepEqual([...writer.written], [
-    0,
-    0,
-    0,
-    5,
-    9,
-    9,
-    9,
-    9,
-    9,
-    0,
-    0,
-    0,
-    5,
-    9,
-    9,
-    9,
-    9,
-    9,
-    0,
-    0,
-    0,
-    5,
-    1,
-  ]);
+  assert.deepEqual(
+    [...writer.written],
+    [0, 0, 0, 5, 9, 9, 9, 9, 9, 0, 0, 0, 5, 9, 9, 9, 9, 9, 0, 0, 0, 5, 1],
+  );
   assert.deepEqual(writer.held, [{ at: 22, bytes }]);
   assert.equal(writer.length, writer.position + 5);
   const sized = writer.beginSized();

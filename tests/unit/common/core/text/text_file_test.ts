@@ -31,10 +31,10 @@ const saved: Readonly<Record<string, (text: string) => Uint8Array>> = {
 for (const [how, save] of Object.entries(saved)) {
   Deno.test(`users, client configs and certificates are read from ${how}`, async () => {
     const users = parseFirstUsers(savedText("users", save("alice:a\nbob:p\u00e4ss\n")), "users");
-    assert.deepEqual([...new Set(users.map(({ name, password }) => `${name} ${password}`))], [
-      "alice a",
-      "bob p\u00e4ss",
-    ]);
+    assert.deepEqual(
+      [...new Set(users.map(({ name, password }) => `${name} ${password}`))],
+      ["alice a", "bob p\u00e4ss"],
+    );
     const client = parseProperties(anyText(save("security.protocol=SSL\nssl.key.password=x\n")));
     assert.deepEqual([...client], [["security.protocol", "SSL"], ["ssl.key.password", "x"]]);
     const { certificate, key } = (await TestAuthority.make()).identity;

@@ -130,17 +130,17 @@ Deno.test("a removal has the topic's last state, and an undelete in the same del
     type: "PartitionChangeRecord",
     data: { partitionId: 1, topicId: ID_A, isr: [1] },
   };
-  assert.deepEqual(apply(withA, [shrink, removal]).change.topics.get(ID_A)!.last!.map(({ isr }) => isr), [[
-    1,
-    2,
-  ], [1]]);
+  assert.deepEqual(apply(withA, [shrink, removal]).change.topics.get(ID_A)!.last!.map(({ isr }) => isr), [
+    [1, 2],
+    [1],
+  ]);
 
   const undelete = [removal, topic("old", ID_A), partition(ID_A, 0), partition(ID_A, 1)];
   const { image, change } = apply(withA, [...undelete, topic("a", ID_B), partition(ID_B, 0)]);
-  assert.deepEqual([...image.topics.byName].map(([name, { id }]) => [name, id]).sort(), [["a", ID_B], [
-    "old",
-    ID_A,
-  ]]);
+  assert.deepEqual([...image.topics.byName].map(([name, { id }]) => [name, id]).sort(), [
+    ["a", ID_B],
+    ["old", ID_A],
+  ]);
   assert.equal(change.topics.get(ID_A)!.before, withA.topics.byId.get(ID_A));
   assert.deepEqual([...apply(withA, undelete).image.topics.byName.keys()], ["old"]);
   assert.equal(apply(withA, [...undelete, removal]).image.topics.byName.size, 0);

@@ -125,11 +125,12 @@ const NUMBERS = new TextEncoder().encode(Array.from({ length: 10_000 }, (_, inde
 
 Deno.test("the level decides whether a payload is compressed synchronously", async () => {
   for (
-    const [codec, level, isAsync] of [["zstd", 3, false], ["zstd", 19, true], ["gzip", 1, false], [
-      "gzip",
-      9,
-      true,
-    ]] as const
+    const [codec, level, isAsync] of [
+      ["zstd", 3, false],
+      ["zstd", 19, true],
+      ["gzip", 1, false],
+      ["gzip", 9, true],
+    ] as const
   ) {
     const compressed = compressPayload(codec, NUMBERS, { loop: countingLoop(), what: "test", level });
     assert.equal(compressed instanceof Promise, isAsync, `${codec} at level ${level}`);

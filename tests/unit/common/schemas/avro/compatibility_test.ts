@@ -86,15 +86,18 @@ Deno.test("Avro reader and writer schemas are compatible exactly as the specific
 
 Deno.test("an incompatibility names the affected field or type", () => {
   const [missing, ...others] = found(record(field(`"int"`)), record(""));
-  assert.deepEqual([missing, others], [{
-    rule: "READER_FIELD_MISSING_DEFAULT_VALUE",
-    path: "/fields/0",
-    field: "a",
-    description:
-      "The field 'a' at path '/fields/0' in the reader schema has no default value and is missing in the " +
-      "writer schema",
-    info: "a",
-  }, []]);
+  assert.deepEqual(
+    [missing, others],
+    [{
+      rule: "READER_FIELD_MISSING_DEFAULT_VALUE",
+      path: "/fields/0",
+      field: "a",
+      description:
+        "The field 'a' at path '/fields/0' in the reader schema has no default value and is missing in the " +
+        "writer schema",
+      info: "a",
+    }, []],
+  );
   assert.deepEqual(found(symbols(`"A"`), symbols(`"C","B","A"`)).map(({ info }) => info), ["[B, C]"]);
 });
 

@@ -40,9 +40,10 @@ Deno.test("comparing a JSON Schema with itself, including a recursive one, repor
       true,
       {},
       { type: ["string", "null"], maxLength: 5, enum: ["a", null] },
-      open({ a: { $ref: "#" }, b: { type: "array", items: { $ref: "#/properties/a" } } }, {
-        required: ["a"],
-      }),
+      open(
+        { a: { $ref: "#" }, b: { type: "array", items: { $ref: "#/properties/a" } } },
+        { required: ["a"] },
+      ),
       { oneOf: [TEXT, NUMBER], not: { const: 5 }, if: TEXT, then: { minLength: 1 } },
     ]
   ) assert.deepEqual(compare(schema, schema), []);
@@ -265,11 +266,10 @@ Deno.test("compatibility of a $ref is decided by its target schema, also for rec
     [to(TEXT), to(NUMBER), "TYPE_CHANGED #/properties/a"],
   ]);
   const list = (value: object) => open({ value, next: { $ref: "#" } });
-  check([[list(INTEGER), list(NUMBER), ""], [
-    list(NUMBER),
-    list(INTEGER),
-    "TYPE_NARROWED #/properties/value",
-  ]]);
+  check([
+    [list(INTEGER), list(NUMBER), ""],
+    [list(NUMBER), list(INTEGER), "TYPE_NARROWED #/properties/value"],
+  ]);
 });
 
 Deno.test("a narrowed type at the end of a chain of 500 $refs is reported as TYPE_NARROWED with its full path", () => {

@@ -70,18 +70,21 @@ Deno.test("data is validated by the rules of the draft named in $schema, such as
     [{ $schema: DRAFT_6, exclusiveMaximum: 5 }, 4, 5],
     [{ $schema: DRAFT_6, const: 1 }, 1, 2],
     [{ $schema: DRAFT_7, if: { minimum: 1 }, then: { multipleOf: 2 } }, 4, 3],
-    [{ $schema: DRAFT_7, items: [{ type: "string" }], additionalItems: { type: "number" } }, ["a", 1], [
-      "a",
-      "b",
-    ]],
+    [
+      { $schema: DRAFT_7, items: [{ type: "string" }], additionalItems: { type: "number" } },
+      ["a", 1],
+      ["a", "b"],
+    ],
     [{ $schema: DRAFT_7, format: "email" }, "a@example.com", "a"],
     [{ dependencies: { a: ["b"], c: { required: ["d"] } } }, { a: 1, b: 1 }, { a: 1 }],
     [{ dependencies: { a: ["b"], c: { required: ["d"] } } }, { c: 1, d: 1 }, { c: 1 }],
     [{ $schema: DRAFT_2019, dependentRequired: { a: ["b"] } }, { b: 1 }, { a: 1 }],
     [{ $schema: DRAFT_2019, $ref: "#/$defs/a", maximum: 5, $defs: { a: { type: "number" } } }, 4, 6],
-    [{ $schema: DRAFT_2019, allOf: [{ properties: { a: true } }], unevaluatedProperties: false }, { a: 1 }, {
-      b: 1,
-    }],
+    [
+      { $schema: DRAFT_2019, allOf: [{ properties: { a: true } }], unevaluatedProperties: false },
+      { a: 1 },
+      { b: 1 },
+    ],
     [{ $schema: DRAFT_2020, prefixItems: [{ type: "string" }], items: false }, ["a"], ["a", 1]],
     [{ $schema: DRAFT_2020, contains: { type: "string" }, minContains: 2 }, ["a", "b"], ["a", 1]],
   ];
@@ -115,9 +118,10 @@ Deno.test("$ref resolves to referenced schemas, definitions, anchors and the roo
     [{ $ref: "com.example.Text" }, { "com.example.Text": text }],
     [{ $ref: "all.json#/definitions/a~1b%20c" }, { "all.json": { definitions: { "a/b c": text } } }],
     [{ $id: "http://example.com/root.json", allOf: [{ $ref: "text.json" }] }, { "text.json": text }],
-    [{ $id: "http://example.com/root.json", allOf: [{ $ref: "http://example.com/text.json" }] }, {
-      "text.json": text,
-    }],
+    [
+      { $id: "http://example.com/root.json", allOf: [{ $ref: "http://example.com/text.json" }] },
+      { "text.json": text },
+    ],
     [{ $ref: "http://example.com/text" }, { any: { $id: "http://example.com/text", ...text } }],
     [{ $ref: "first" }, { second: text, first: { $ref: "second" } }],
     [{ $ref: "#a", definitions: { a: { $id: "#a", ...text } } }, {}],

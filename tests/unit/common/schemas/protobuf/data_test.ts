@@ -58,10 +58,12 @@ Deno.test("an unquoted uint64 in JSON is encoded without losing digits", () => {
 Deno.test("JSON that does not match the message is refused with the reason", () => {
   const schema = parseProtobuf(`syntax = "proto2"; message M { required int32 a = 1; }`, new Map());
   for (
-    const [json, reason] of [["{}", /required/], [`{"a":"x"}`, /int32|M\.a/], [`{"b":1}`, /"b"/], [
-      "{",
-      /JSON/,
-    ]] as const
+    const [json, reason] of [
+      ["{}", /required/],
+      [`{"a":"x"}`, /int32|M\.a/],
+      [`{"b":1}`, /"b"/],
+      ["{", /JSON/],
+    ] as const
   ) {
     assert.throws(
       () => schema.encode(json),

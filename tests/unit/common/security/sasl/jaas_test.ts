@@ -10,10 +10,10 @@ Deno.test("a JAAS line with comments, quotes and escapes parses to the same modu
     "c",
   );
   assert.equal(entry.module, "PlainLoginModule");
-  assert.deepEqual([...entry.options], [["username", 'ad"min'], ["password", "a=b;cu"], [
-    "user_al-ice",
-    "s3cret",
-  ]]);
+  assert.deepEqual(
+    [...entry.options],
+    [["username", 'ad"min'], ["password", "a=b;cu"], ["user_al-ice", "s3cret"]],
+  );
 });
 
 const wrong: readonly [string, RegExp][] = [

@@ -59,35 +59,38 @@ const cases: readonly [string, readonly LoginEvent[], readonly string[]][] = [
     ["serve", "begin", "evaluate", "respond 0", "evaluate", "respond 0"],
   ],
   ["ApiVersions may be left out", [handshake()], ["begin"]],
-  ["ApiVersions may be asked again after an error", [
-    { type: "versions", isServed: false },
-    versions,
-    handshake(),
-  ], ["serve", "serve", "begin"]],
+  [
+    "ApiVersions may be asked again after an error",
+    [{ type: "versions", isServed: false }, versions, handshake()],
+    ["serve", "serve", "begin"],
+  ],
   ["a second ApiVersions ends it", [versions, versions], ["serve", "close"]],
   ["other requests before the login end it", [metadata()], ["close"]],
   ["other requests during the login end it", [handshake(), metadata()], ["begin", "close"]],
   ["a token before the handshake ends it", [authenticate], ["close"]],
   ["a mechanism that is not offered ends it", [handshake("GSSAPI"), handshake()], ["mechanisms", "close"]],
-  ["a refusal is final", [
-    handshake(),
-    authenticate,
-    decided({ type: "refused", message: "no" }),
-    authenticate,
-  ], ["begin", "evaluate", "refuse", "close"]],
-  ["a token that has just expired lets nobody in", [
-    handshake("PLAIN", 5_000),
-    authenticate,
-    decided(acceptedAs("a", 5_000), 5_000),
-  ], ["begin", "evaluate", "refuse"]],
-  ["a login that never ends is not repeated", [
-    handshake(),
-    authenticate,
-    decided(acceptedAs("a")),
-    handshake("PLAIN", 5_000),
-    authenticate,
-    metadata(),
-  ], ["begin", "evaluate", "respond 0", "decline", "decline", "serve"]],
+  [
+    "a refusal is final",
+    [handshake(), authenticate, decided({ type: "refused", message: "no" }), authenticate],
+    ["begin", "evaluate", "refuse", "close"],
+  ],
+  [
+    "a token that has just expired lets nobody in",
+    [handshake("PLAIN", 5_000), authenticate, decided(acceptedAs("a", 5_000), 5_000)],
+    ["begin", "evaluate", "refuse"],
+  ],
+  [
+    "a login that never ends is not repeated",
+    [
+      handshake(),
+      authenticate,
+      decided(acceptedAs("a")),
+      handshake("PLAIN", 5_000),
+      authenticate,
+      metadata(),
+    ],
+    ["begin", "evaluate", "respond 0", "decline", "decline", "serve"],
+  ],
 ];
 
 for (const [name, events, effects] of cases) {

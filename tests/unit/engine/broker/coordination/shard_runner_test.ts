@@ -66,10 +66,10 @@ function startedOn(
   return new GroupRunner({
     onLoaded: () => {},
     counters: new GroupCounters(),
-    history: new GroupHistory({ clock: { monotonicMs: () => 0 }, logger: silentLogger }, {
-      readers: { receivedBy: () => null },
-      hasGroup: () => true,
-    }),
+    history: new GroupHistory(
+      { clock: { monotonicMs: () => 0 }, logger: silentLogger },
+      { readers: { receivedBy: () => null }, hasGroup: () => true },
+    ),
     partition: partition as unknown as Partition,
     config: { ...defaultGroupConfig, offsetMetadataMaxBytes: 100_000 },
     newUuid: () => {

@@ -42,10 +42,10 @@ Deno.test("a created topic has its partitions, leaders, configs and id, and the 
   assert.deepEqual([created?.errorCode, created?.numPartitions, created?.replicationFactor], [0, 4, 1]);
   const configs = new Map(created?.configs?.map((config) => [config.name, config]));
   assert.deepEqual([configs.get("retention.ms")?.value, configs.get("retention.ms")?.configSource], ["7", 1]);
-  assert.deepEqual([configs.get("cleanup.policy")?.value, configs.get("cleanup.policy")?.configSource], [
-    "delete",
-    5,
-  ]);
+  assert.deepEqual(
+    [configs.get("cleanup.policy")?.value, configs.get("cleanup.policy")?.configSource],
+    ["delete", 5],
+  );
   const image = world.controller.image.topics.byName.get("orders");
   assert.equal(image?.id, created?.topicId);
   assert.equal(image?.partitions.length, 4);

@@ -15,10 +15,10 @@ Deno.test("topics are deleted by name and by id, with their configs (KIP-516)", 
     topics: [{ name: "by-name", topicId: ZERO_UUID }, { name: null, topicId: id }],
     timeoutMs: 1000,
   });
-  assert.deepEqual(response.responses.map(({ name, errorCode }) => [name, errorCode]), [["by-name", 0], [
-    "by-id",
-    0,
-  ]]);
+  assert.deepEqual(response.responses.map(({ name, errorCode }) => [name, errorCode]), [
+    ["by-name", 0],
+    ["by-id", 0],
+  ]);
   assert.deepEqual([...world.controller.image.topics.byName.keys()], ["stays"]);
   assert.equal(topicConfigs(world.controller.image, "by-name").size, 0);
   await world.controller.shutdown();

@@ -25,16 +25,19 @@ Deno.test("SCRAM credentials are created, described and deleted, and an invalid 
     return Object.fromEntries(results.map(({ user, errorCode }) => [user, errorCode]));
   };
   assert.deepEqual(
-    await alter([{ name: "gone", mechanism: 1 }], [
-      upsertion("alice"),
-      upsertion("bob", { mechanism: 2, iterations: 16_384 }),
-      upsertion("few", { iterations: 4095 }),
-      upsertion("many", { iterations: 16_385 }),
-      upsertion("odd", { mechanism: 3 }),
-      upsertion("twice"),
-      upsertion("twice", { mechanism: 2 }),
-      upsertion(""),
-    ]),
+    await alter(
+      [{ name: "gone", mechanism: 1 }],
+      [
+        upsertion("alice"),
+        upsertion("bob", { mechanism: 2, iterations: 16_384 }),
+        upsertion("few", { iterations: 4095 }),
+        upsertion("many", { iterations: 16_385 }),
+        upsertion("odd", { mechanism: 3 }),
+        upsertion("twice"),
+        upsertion("twice", { mechanism: 2 }),
+        upsertion(""),
+      ],
+    ),
     {
       gone: ErrorCode.RESOURCE_NOT_FOUND,
       alice: ErrorCode.NONE,

@@ -46,12 +46,10 @@ async function alter(world: World, epochs: readonly number[], isr: readonly numb
 Deno.test("AlterPartition shrinks and expands the ISR, bumping the partition epoch each time (KIP-497)", async () => {
   const { world, epochs } = await threeBrokers();
   const smaller = await alter(world, epochs, [1, 2]);
-  assert.deepEqual([smaller.errorCode, smaller.isr, smaller.partitionEpoch, smaller.leaderEpoch], [
-    0,
-    [1, 2],
-    1,
-    0,
-  ]);
+  assert.deepEqual(
+    [smaller.errorCode, smaller.isr, smaller.partitionEpoch, smaller.leaderEpoch],
+    [0, [1, 2], 1, 0],
+  );
   const larger = await alter(world, epochs, [1, 2, 3]);
   assert.deepEqual([larger.errorCode, larger.isr, larger.partitionEpoch], [0, [1, 2, 3], 2]);
   assert.deepEqual(world.partition("t").isr, [1, 2, 3]);
@@ -146,9 +144,10 @@ Deno.test("a reassignment adds replicas, and removes the old ones once the new o
   );
   assert.equal((await reassign([4, 2, 3])).responses[0]?.partitions[0]?.errorCode, ErrorCode.NONE);
   const listed = await list();
-  assert.deepEqual([listed?.replicas, listed?.addingReplicas, listed?.removingReplicas], [[4, 2, 3, 1], [4], [
-    1,
-  ]]);
+  assert.deepEqual(
+    [listed?.replicas, listed?.addingReplicas, listed?.removingReplicas],
+    [[4, 2, 3, 1], [4], [1]],
+  );
   assert.equal((await reassign(null)).responses[0]?.partitions[0]?.errorCode, ErrorCode.NONE);
   assert.deepEqual(world.partition("t").replicas, [2, 3, 1]);
   await reassign([4, 2, 3]);

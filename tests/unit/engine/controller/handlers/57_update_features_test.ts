@@ -103,11 +103,10 @@ Deno.test("DescribeQuorum on a single controller returns it as the only voter, a
     world.ask(describeQuorum, { topics: [{ topicName, partitions: [{ partitionIndex: 0 }] }] });
   const { topics, nodes } = await ask("__cluster_metadata");
   const partition = topics[0]!.partitions[0]!;
-  assert.deepEqual([partition.leaderId, partition.currentVoters.length, partition.observers.length], [
-    1,
-    1,
-    0,
-  ]);
+  assert.deepEqual(
+    [partition.leaderId, partition.currentVoters.length, partition.observers.length],
+    [1, 1, 0],
+  );
   assert.equal(partition.highWatermark, world.controller.image.offset + 1);
   assert.equal(partition.currentVoters[0]?.logEndOffset, partition.highWatermark);
   assert.deepEqual(nodes.map(({ nodeId, listeners }) => [nodeId, listeners[0]?.port]), [[1, 9093]]);

@@ -107,11 +107,10 @@ Deno.test("after a clean stop, the only replica leads again without an unclean e
   const epoch = await world.addBroker(1);
   await world.createTopic("t");
   const stopping = await world.heartbeat(1, epoch, { wantShutDown: true });
-  assert.deepEqual([stopping.shouldShutDown, stopping.isFenced, world.partition("t").leader], [
-    true,
-    true,
-    -1,
-  ]);
+  assert.deepEqual(
+    [stopping.shouldShutDown, stopping.isFenced, world.partition("t").leader],
+    [true, true, -1],
+  );
   assert.deepEqual([world.partition("t").isr, world.partition("t").elr], [[], [1]]);
   await world.restart();
   await world.addBroker(1, { previousEpoch: epoch });

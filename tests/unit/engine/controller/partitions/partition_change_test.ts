@@ -86,10 +86,11 @@ Deno.test("when the leader leaves the ISR, the next in-sync replica leads in a n
 
 Deno.test("shrinking the ISR does not bump the leader epoch, except with a metadata.version before 3.6 (KIP-903)", () => {
   assert.equal(summary(change(partition(), { isr: ids(1, 2) })).epochs, 0);
-  const old = change(partition(), { isr: ids(1, 2) }, {
-    metadataVersion: MetadataVersion.V3_5_IV2,
-    isElrEnabled: false,
-  });
+  const old = change(
+    partition(),
+    { isr: ids(1, 2) },
+    { metadataVersion: MetadataVersion.V3_5_IV2, isElrEnabled: false },
+  );
   assert.equal(summary(old).epochs, 1);
 });
 

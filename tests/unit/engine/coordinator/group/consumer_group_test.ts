@@ -16,12 +16,10 @@ Deno.test("consumer group: the first member gets all partitions immediately", ()
   assert.equal(response.memberEpoch, 2);
   assert.deepEqual(heldBy(one), ["a-0 a-1 a-2 b-0"]);
   const { groupState, groupEpoch, assignmentEpoch, assignorName, members } = world.describe();
-  assert.deepEqual({ groupState, groupEpoch, assignmentEpoch, assignorName }, {
-    groupState: "Stable",
-    groupEpoch: 2,
-    assignmentEpoch: 2,
-    assignorName: "uniform",
-  });
+  assert.deepEqual(
+    { groupState, groupEpoch, assignmentEpoch, assignorName },
+    { groupState: "Stable", groupEpoch: 2, assignmentEpoch: 2, assignorName: "uniform" },
+  );
   assert.deepEqual(members[0]!.assignment, members[0]!.targetAssignment);
 });
 

@@ -291,11 +291,10 @@ Deno.test("a log that was emptied to be copied again is short after a restart, b
   for (const [recoveryPoint, isCorrupt] of [[0, false], [1, true], [0, true]] as const) {
     let hasLoss = false;
     const { log, events } = await reopen({ recoveryPoint, onLoss: () => hasLoss = true });
-    assert.deepEqual([log.integrity.expectedEnd, log.integrity.isEndProven, hasLoss], [
-      all.length,
-      false,
-      true,
-    ]);
+    assert.deepEqual(
+      [log.integrity.expectedEnd, log.integrity.isEndProven, hasLoss],
+      [all.length, false, true],
+    );
     assert.equal(events.some(({ kind }) => kind === "damaged"), isCorrupt);
     await log.close();
   }

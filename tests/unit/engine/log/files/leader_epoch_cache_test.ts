@@ -51,12 +51,10 @@ Deno.test("truncating the epoch cache from the end drops later epochs, and from 
   assert.deepEqual(pairs(cache), [[2, 10]]);
   cache.truncateFromStart(15);
   assert.deepEqual(pairs(cache), [[2, 15]]);
-  assert.deepEqual([cache.epochAt(14), cache.epochAt(15), cache.latestEpoch, cache.earliestEpoch], [
-    -1,
-    2,
-    2,
-    2,
-  ]);
+  assert.deepEqual(
+    [cache.epochAt(14), cache.epochAt(15), cache.latestEpoch, cache.earliestEpoch],
+    [-1, 2, 2, 2],
+  );
 });
 
 Deno.test("older leader epochs can be prepended to the epoch cache, and a prepended newer epoch is ignored", () => {

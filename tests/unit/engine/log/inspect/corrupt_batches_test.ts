@@ -135,10 +135,11 @@ Deno.test("segment reader: a batch that is too large to buffer is verified in pi
   const huge = batchOfSize(1, 129 * MEBIBYTE);
   const bytes = joined([batchOfSize(0, 100), huge, batchOfSize(2, 100)]);
   const whole = await readAll(bytes);
-  assert.deepEqual(whole.batches.map((one) => [one.baseOffset, one.isWhole]), [[0, true], [1, false], [
-    2,
-    true,
-  ]]);
+  assert.deepEqual(whole.batches.map((one) => [one.baseOffset, one.isWhole]), [
+    [0, true],
+    [1, false],
+    [2, true],
+  ]);
   assert.deepEqual(whole.damages, []);
   bytes[bytes.length - 200]! ^= 1;
   const corrupt = await readAll(bytes);

@@ -220,11 +220,10 @@ Deno.test("a read at an offset gap where records may be missing fails, unless no
     const read = log.read(offset, 500, { upTo: 6, minOneBatch: true });
     return read.kind === "cold" ? (await read.load()).kind : read.kind;
   };
-  assert.deepEqual([await kindAt(0), await kindAt(2), await kindAt(4)], [
-    "records",
-    "corrupt-message",
-    "records",
-  ]);
+  assert.deepEqual(
+    [await kindAt(0), await kindAt(2), await kindAt(4)],
+    ["records", "corrupt-message", "records"],
+  );
   log.readsPastGaps = true;
   assert.deepEqual([await kindAt(2), await readOffsets(log)], ["records", [0, 4]]);
 });

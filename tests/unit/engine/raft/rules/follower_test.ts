@@ -276,11 +276,11 @@ Deno.test("raft follower: an observer searches again when the leader is silent, 
 });
 
 for (
-  const [when, namedEpoch, isUsed] of [["during its search", null, true], [
-    "when a voter has named the same leader",
-    3,
-    true,
-  ], ["after an election", 4, false]] as const
+  const [when, namedEpoch, isUsed] of [
+    ["during its search", null, true],
+    ["when a voter has named the same leader", 3, true],
+    ["after an election", 4, false],
+  ] as const
 ) {
   Deno.test(`raft follower: an observer ${isUsed ? "uses" : "ignores"} a slow leader's response ${when}`, () => {
     const replica = new TestReplica({ id: 4, log: logOf([1, 1]), config: { nodeCount: () => 100 } });

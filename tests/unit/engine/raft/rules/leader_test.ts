@@ -272,10 +272,10 @@ Deno.test("raft leader: an append request with a stale leader epoch, or one subm
   const follower = new TestReplica();
   follower.follow(2, 1);
   follower.propose();
-  assert.deepEqual([follower.last("refuseProposal")?.leaderId, follower.all("appendProposal").length], [
-    2,
-    0,
-  ]);
+  assert.deepEqual(
+    [follower.last("refuseProposal")?.leaderId, follower.all("appendProposal").length],
+    [2, 0],
+  );
 });
 
 Deno.test("raft leader: resigns when its own control records cannot be written", () => {

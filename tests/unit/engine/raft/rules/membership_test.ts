@@ -159,10 +159,10 @@ Deno.test("raft voters: a leader removed from the voter set resigns once the rem
 });
 
 Deno.test("raft voters: a removed voter may still run for election until its removal is committed (Raft thesis 4.2.2)", () => {
-  const voterSets = [{ offset: offset(2), voters: [1, 2, 3].map((id) => voter(id)) }, {
-    offset: offset(3),
-    voters: [voter(2), voter(3)],
-  }];
+  const voterSets = [
+    { offset: offset(2), voters: [1, 2, 3].map((id) => voter(id)) },
+    { offset: offset(3), voters: [voter(2), voter(3)] },
+  ];
   const replica = new TestReplica({
     log: logOf([1, 1, 1, 1], { voterSets }),
     saved: { leaderEpoch: leaderEpoch(1) },
@@ -184,10 +184,10 @@ Deno.test("raft voters: a removed voter may still run for election until its rem
 });
 
 Deno.test("raft voters: a node whose voter entry was replaced by one with another directory id does not count its own vote (KIP-853)", () => {
-  const voterSets = [{ offset: offset(2), voters: [voter(1), voter(2)] }, {
-    offset: offset(3),
-    voters: [voter(1, 2), voter(2)],
-  }];
+  const voterSets = [
+    { offset: offset(2), voters: [voter(1), voter(2)] },
+    { offset: offset(3), voters: [voter(1, 2), voter(2)] },
+  ];
   const replica = new TestReplica({ log: logOf([1, 1, 1, 1], { voterSets }) });
   replica.start();
   replica.advance(1000);

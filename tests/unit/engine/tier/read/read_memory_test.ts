@@ -20,11 +20,14 @@ function readsWith(threads: number, pending: number) {
     "remote.log.reader.max.pending.tasks": pending,
   });
   const time = new ManualTime();
-  const memory = new ReadMemory({ clock: time.clock, timers: time }, {
-    scheduler: new StoreScheduler(config),
-    waiting: () => config.get("remote.log.reader.max.pending.tasks"),
-    isThrottled: () => false,
-  });
+  const memory = new ReadMemory(
+    { clock: time.clock, timers: time },
+    {
+      scheduler: new StoreScheduler(config),
+      waiting: () => config.get("remote.log.reader.max.pending.tasks"),
+      isThrottled: () => false,
+    },
+  );
   const begun: { readonly reader: number; readonly byteLength: number }[] = [];
   const running: (() => void)[] = [];
   const held = new Set<HeldStretch>();

@@ -40,10 +40,11 @@ Deno.test("in the data flow diagram, boxes in a column do not overlap and stay w
 
 Deno.test("in the data flow diagram, a connection's thickness is proportional to its traffic rate, and zero without traffic", () => {
   const picture = flowLayout(
-    [{ name: "busy", partitions: [300] }, { name: "calm", partitions: [100] }, {
-      name: "idle",
-      partitions: [0],
-    }],
+    [
+      { name: "busy", partitions: [300] },
+      { name: "calm", partitions: [100] },
+      { name: "idle", partitions: [0] },
+    ],
     [],
     1_000,
   );

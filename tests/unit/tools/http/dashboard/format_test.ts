@@ -21,18 +21,14 @@ Deno.test("a null, undefined or -1 count, size, duration or timestamp is formatt
 });
 
 Deno.test("byte sizes are formatted in powers of 1024, and compact numbers in powers of 1000", () => {
-  assert.deepEqual([bytes(0), bytes(1023), bytes(1536), bytes(10 * 2 ** 20)], [
-    "0 B",
-    "1023 B",
-    "1.5 KiB",
-    "10 MiB",
-  ]);
-  assert.deepEqual([compact(0), compact(1234), compact(98.64), compact(2.5e6)], [
-    "0",
-    "1.23K",
-    "98.6",
-    "2.5M",
-  ]);
+  assert.deepEqual(
+    [bytes(0), bytes(1023), bytes(1536), bytes(10 * 2 ** 20)],
+    ["0 B", "1023 B", "1.5 KiB", "10 MiB"],
+  );
+  assert.deepEqual(
+    [compact(0), compact(1234), compact(98.64), compact(2.5e6)],
+    ["0", "1.23K", "98.6", "2.5M"],
+  );
   assert.deepEqual([count(1234567), rate(12), byteRate(2048)], ["1,234,567", "12/s", "2.0 KiB/s"]);
 });
 
@@ -44,11 +40,10 @@ Deno.test("durations are formatted with fractions below a minute, and as in the 
 });
 
 Deno.test("a count of one is formatted with the singular noun, and other counts with the plural", () => {
-  assert.deepEqual([plural(1, "topic"), plural(1200, "topic"), plural(0, "copy", "copies")], [
-    "1 topic",
-    "1,200 topics",
-    "0 copies",
-  ]);
+  assert.deepEqual(
+    [plural(1, "topic"), plural(1200, "topic"), plural(0, "copy", "copies")],
+    ["1 topic", "1,200 topics", "0 copies"],
+  );
 });
 
 Deno.test("millisecond, microsecond and nanosecond timestamps are shown as times, -1 as a dash, and other values as numbers", () => {

@@ -55,11 +55,10 @@ Deno.test("a group's lag is summed over its partitions, and its consume rate is 
   history.add(layout, pulseAt(0, [100, 100], { groups: groupAt([40, 90], [60, 10]) }));
   assert.equal(history.latest("lag:g/1"), 70);
   history.add(layout, pulseAt(1, [100, 100], { groups: groupAt([70, 90], [30, 10]) }));
-  assert.deepEqual([history.latest("lag:g/1"), history.latest("out:g/1"), history.latest("out:a>g/1")], [
-    40,
-    30,
-    30,
-  ]);
+  assert.deepEqual(
+    [history.latest("lag:g/1"), history.latest("out:g/1"), history.latest("out:a>g/1")],
+    [40, 30, 30],
+  );
 });
 
 Deno.test("produce rates ignore partitions with an unknown end offset, and samples taken for another version of the cluster metadata", () => {

@@ -38,15 +38,17 @@ Deno.test("a form sends only the fields that have an entry, in the spellings of 
   });
   const drain = requestOf(formOf(openApi, "drainBroker"), { broker: "1" }, { throttle: "10MiB" });
   assert.deepEqual(drain.change?.body, { throttle: 10_485_760 });
-  const quota = requestOf(formOf(openApi, "setQuota"), {}, {
-    user: "u",
-    limits: "producer_byte_rate = 1KiB\n",
-  });
+  const quota = requestOf(
+    formOf(openApi, "setQuota"),
+    {},
+    { user: "u", limits: "producer_byte_rate = 1KiB\n" },
+  );
   assert.deepEqual(quota.change?.body, { user: "u", limits: { producer_byte_rate: 1_024 } });
-  const removal = requestOf(formOf(openApi, "deleteGroupOffsets"), { group: "g" }, {
-    topic: "t",
-    partitions: "1,2",
-  });
+  const removal = requestOf(
+    formOf(openApi, "deleteGroupOffsets"),
+    { group: "g" },
+    { topic: "t", partitions: "1,2" },
+  );
   assert.equal(removal.change?.address, "/consumer-groups/g/topics/t?partitions=1&partitions=2");
 });
 

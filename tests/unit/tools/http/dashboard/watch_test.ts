@@ -81,10 +81,16 @@ Deno.test("a user who may describe only one topic and group gets no data on othe
     groups: [{ ...group, committed: places, lags: [76, 2] }],
     storage: { disks: [], replicas: [{ broker: 1, topic: "a", partition: 0, sizeBytes: 77 }] },
   });
-  assert.deepEqual([filter.layout.topics.map(({ name }) => name), seen.offsets], [["b"], [{
-    starts: [0],
-    ends: [3],
-  }]]);
+  assert.deepEqual(
+    [filter.layout.topics.map(({ name }) => name), seen.offsets],
+    [
+      ["b"],
+      [{
+        starts: [0],
+        ends: [3],
+      }],
+    ],
+  );
   assert.deepEqual([seen.groups![0]!.lags, seen.transactions, seen.isQuorumHidden], [[2], [], true]);
   assert.equal(seen.groups![0]!.mayHideTopics, true);
   const own = { ...group, committed: places.slice(1), lags: [2] };

@@ -59,10 +59,10 @@ Deno.test("the limits keep the busy topics and the lagging groups, and never omi
   for (
     const [limit, kept] of [[1, ["far 400", "last 500"]], [3, ["near 2", "far 400", "last 500"]]] as const
   ) {
-    const { samples } = await pageOf({ partitions, groups, rows }, {
-      "metrics.max.partitions": 1,
-      "metrics.max.group.partitions": limit,
-    });
+    const { samples } = await pageOf(
+      { partitions, groups, rows },
+      { "metrics.max.partitions": 1, "metrics.max.group.partitions": limit },
+    );
     assert.deepEqual(valuesOf(samples, "lag", "group"), kept);
     assert.deepEqual(valuesOf(samples, "sluice_topic_bytes_in_total", "topic"), ["busy 9"]);
     assert.deepEqual(valuesOf(samples, "sluice_partition_bytes_in_total", "topic"), ["stuck 0"]);
@@ -142,9 +142,10 @@ Deno.test("at the metrics.max.group.partitions limit, partitions with equal lags
 Deno.test("at the limit, the partition behind a lag alert keeps its series, although it lags by few records", async () => {
   const group = groupOf("g", 50, 1);
   const partitions = group.partitions.with(1, { ...group.partitions[1]!, lagSeconds: 7_200 });
-  const { samples } = await pageOf({ groups: () => [{ ...group, partitions }] }, {
-    "metrics.max.group.partitions": 1,
-  });
+  const { samples } = await pageOf(
+    { groups: () => [{ ...group, partitions }] },
+    { "metrics.max.group.partitions": 1 },
+  );
   assert.deepEqual(valuesOf(samples, "sluice_group_partition_lag_records", "partition"), ["1 1"]);
 });
 

@@ -145,10 +145,10 @@ Deno.test("a record's headers are accepted as an object or as a list of key-valu
     rawParts: undefined,
   });
   const twice = read({ value: null, headers: [{ key: "a", value: 1 }, { key: "a", valueBase64: "AA==" }] });
-  assert.deepEqual(twice.headers, [{ key: "a", value: encodeUtf8("1") }, {
-    key: "a",
-    value: Uint8Array.of(0),
-  }]);
+  assert.deepEqual(twice.headers, [
+    { key: "a", value: encodeUtf8("1") },
+    { key: "a", value: Uint8Array.of(0) },
+  ]);
   assert.equal(twice.timestamp, 77);
   for (const wrong of [{}, { key: "a" }, { valueBase64: "*" }, { value: 1, leaderEpoch: 3 }]) {
     assert.throws(() => read(wrong), InvalidValue, JSON.stringify(wrong));

@@ -249,10 +249,11 @@ const NESTED = {
   "name": "R",
   "namespace": "a.b",
   "doc": "x",
-  "fields": [{ "name": "e", "default": "X", "type": { "type": "enum", "name": "E", "symbols": ["X"] } }, {
-    "name": "f",
-    "type": { "size": 2, "type": "fixed", "name": "c.F" },
-  }, { "name": "m", "type": { "type": "map", "values": { "type": "array", "items": ["null", "R", "E"] } } }],
+  "fields": [
+    { "name": "e", "default": "X", "type": { "type": "enum", "name": "E", "symbols": ["X"] } },
+    { "name": "f", "type": { "size": 2, "type": "fixed", "name": "c.F" } },
+    { "name": "m", "type": { "type": "map", "values": { "type": "array", "items": ["null", "R", "E"] } } },
+  ],
 };
 
 Deno.test("a supplied Avro schema reads the single-object encoding only with its own fingerprint", async () => {

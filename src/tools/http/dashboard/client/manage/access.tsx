@@ -245,11 +245,12 @@ function Decisions() {
   );
 }
 
-const tabs = [["", "Users", Users], ["acls", "ACLs", Acls], ["quotas", "Quotas", Quotas], [
-  "check",
-  "Check",
-  Decisions,
-]] as const;
+const tabs = [
+  ["", "Users", Users],
+  ["acls", "ACLs", Acls],
+  ["quotas", "Quotas", Quotas],
+  ["check", "Check", Decisions],
+] as const;
 
 export function Access({ tab = "" }: { tab?: string | undefined }) {
   const [current, , Body] = tabs.find(([id]) => id === tab) ?? tabs[0];

@@ -158,8 +158,9 @@ export const topicLink = (name: string) => <a href={hrefOf(["topics", name])}>{n
 
 /** Shows the parts of a text that are in backticks as code. */
 export function WithCode({ text }: { text: string }) {
-  return <>{text.split("`").map((part, index) => index % 2 === 1 ? <code key={index}>{part}</code> : part)}
-  </>;
+  return (
+    <>{text.split("`").map((part, index) => index % 2 === 1 ? <code key={index}>{part}</code> : part)}</>
+  );
 }
 
 /** Returns a function that gives a file of the dashboard, which its first call loads; null until then. */

@@ -47,13 +47,16 @@ const followed = optional(
 const stored = named("Stored", struct({ topic: string(), ...place, partitioner: followed }));
 const outcome = named(
   "Outcome",
-  struct({
-    partition: optional(place.partition),
-    offset: optional(place.offset),
-    timestamp: optional(place.timestamp),
-    warning: place.warning,
-    problem: optional(problemSchema),
-  }, { description: "The result for one record: its offset, or an error." }),
+  struct(
+    {
+      partition: optional(place.partition),
+      offset: optional(place.offset),
+      timestamp: optional(place.timestamp),
+      warning: place.warning,
+      problem: optional(problemSchema),
+    },
+    { description: "The result for one record: its offset, or an error." },
+  ),
 );
 const outcomes = named(
   "Outcomes",

@@ -48,11 +48,14 @@ export const newRecord: Schema<NewRecord> = {
 /** The schema of a request body with several records to produce. */
 export const newRecords = named(
   "NewRecords",
-  struct({
-    records: list(newRecord, { minItems: 1, maxItems: MAX_BATCH_RECORDS }),
-    keySchema: optional(schemaChoice),
-    valueSchema: optional(schemaChoice),
-  }, { description: "Records to store. The schemas apply to records without their own." }),
+  struct(
+    {
+      records: list(newRecord, { minItems: 1, maxItems: MAX_BATCH_RECORDS }),
+      keySchema: optional(schemaChoice),
+      valueSchema: optional(schemaChoice),
+    },
+    { description: "Records to store. The schemas apply to records without their own." },
+  ),
 );
 
 /**

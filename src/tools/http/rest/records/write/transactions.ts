@@ -36,9 +36,10 @@ const newTransaction = named(
 const committedPlace = struct({ ...place, offset: integer({ minimum: 0 }) });
 const committed = named(
   "Committed",
-  struct({ topics: mapOf(list(committedPlace)) }, {
-    description: "The partition and offset of each record, in their order.",
-  }),
+  struct(
+    { topics: mapOf(list(committedPlace)) },
+    { description: "The partition and offset of each record, in their order." },
+  ),
 );
 
 /** A record and the topic that it is for. */

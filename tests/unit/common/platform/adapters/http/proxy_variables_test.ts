@@ -34,7 +34,7 @@ Deno.test("NO_PROXY matches domains, addresses, ranges and ports", () => {
   ) {
     const isDirect = (entry: string) =>
       proxyFor(new URL(`https://${host}`), { HTTPS_PROXY: "proxy:1", NO_PROXY: `localhost, ${entry}` }) ===
-        null;
+      null;
     assert.equal(`${matching} ${others}`.split(" ").filter(isDirect).join(" "), matching);
   }
 });

@@ -201,11 +201,11 @@ Deno.test("large incoming bodies share a memory budget, and small ones do not co
 
 Deno.test("a slow body has all the time it needs, unless it trickles or other requests lack its memory", async () => {
   for (
-    const [pieceBytes, maxQueuedBytes, expected] of [[5000, 1e6, "read"], [10, 1e6, 400], [
-      5000,
-      1e5,
-      400,
-    ]] as const
+    const [pieceBytes, maxQueuedBytes, expected] of [
+      [5000, 1e6, "read"],
+      [10, 1e6, 400],
+      [5000, 1e5, 400],
+    ] as const
   ) {
     const time = new ManualTime();
     const load = new HttpLoad({ maxRequests: 10, maxQueuedBytes }, time.clock);

@@ -224,8 +224,9 @@ function GroupBody({ group, listed }: { group: Described; listed: GroupView }) {
   return (
     <>
       {group.problems?.map((text) => <Note key={text} tone="bad">{text}</Note>)}
-      {group.findings.map(({ text }) => <Note key={text}>{`${text[0]!.toUpperCase()}${text.slice(1)}.`}
-      </Note>)}
+      {group.findings.map(({ text }) => (
+        <Note key={text}>{`${text[0]!.toUpperCase()}${text.slice(1)}.`}</Note>
+      ))}
       {throttledMembers.length > 0 && (
         <Note>
           A quota throttles {plural(throttledMembers.length, "member")} of this group.{" "}

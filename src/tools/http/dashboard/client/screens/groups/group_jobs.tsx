@@ -200,8 +200,7 @@ export function GroupJobs({ groupId }: { groupId: string }) {
                 {
                   head: "Due or failed",
                   value: timeOf,
-                  cell: (job) =>
-                    timeOf(job) === null ? "" : timestamp(timeOf(job)).replace(/\.\d+/, ""),
+                  cell: (job) => timeOf(job) === null ? "" : timestamp(timeOf(job)).replace(/\.\d+/, ""),
                 },
                 { head: "Reason", cell: "reason" },
                 { head: "Actions", isHeadHidden: true, cell: actionsOf },

@@ -28,10 +28,12 @@ import { useResponse } from "../../state/response.ts";
 import { retentionText } from "../../words.ts";
 import { TopicHealth, useRetentions } from "./topics.tsx";
 
-const tabs = [["records", "Records"], ["partitions", "Partitions"], ["clients", "Clients"], [
-  "configs",
-  "Configs",
-]] as const;
+const tabs = [
+  ["records", "Records"],
+  ["partitions", "Partitions"],
+  ["clients", "Clients"],
+  ["configs", "Configs"],
+] as const;
 
 function Partitions({ topic }: { topic: TopicView }) {
   const readers = groupViews.value.filter(({ topics }) => topics.includes(topic.name));
