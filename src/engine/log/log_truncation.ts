@@ -17,13 +17,15 @@ import { join } from "./files/paths.ts";
 import { rebuildProducers, removeSnapshots, snapshotsIn } from "./producers/producer_replay.ts";
 import type { Segment } from "./segments/segment.ts";
 import { resumeSegment } from "./segments/index_rebuild.ts";
-import { scanBatches } from "./segments/segment_scan.ts";
+import { type Boundary, scanBatches } from "./segments/segment_scan.ts";
 
 /** The end of a segment after truncation. */
 interface CutPoint {
   readonly position: number;
-  /** The offset after the last remaining batch; null when none remains. */
-  readonly nextOffset: number | null;
+  /** The offset after the last remaining batch; the segment's base offset when none remains. */
+  readonly nextOffset: number;
+  /** True if batches with wrong offsets directly follow `position`. They may have had records that should remain. */
+  readonly dropsMisplaced: boolean;
 }
 
 /**
@@ -133,21 +135,25 @@ export class LogTruncation {
     const indexes = yield* waitFor(segments.ensureIndexes(segment, log.config.indexIntervalBytes));
     // The scan starts before `offset`, because it must find the last batch that the truncation keeps. The end of that
     // batch becomes the new log end offset.
-    const from = indexes.offsets.positionFor(offset - 1);
-    const point = yield* findCut(segment, { from, offset, endOffset: log.endOf(segment) });
+    const entry = indexes.offsets.floor(offset - 1);
+    const start = entry < 0
+      ? null
+      : { position: indexes.offsets.positionAt(entry), lastOffset: indexes.offsets.offsetAt(entry) };
+    const point = yield* findCut(segment, { start, offset, endOffset: log.endOf(segment) });
     // Reports corruption instead of truncating. The truncation point is unknown, and truncating earlier would remove
     // acknowledged records.
     if (point === null) {
       return log.repair.noteCorruption(`no valid batch found before offset ${offset}`, segment.baseOffset);
     }
-    const endOffset = point.nextOffset ?? segment.baseOffset;
+    const endOffset = point.nextOffset;
     assert(endOffset <= offset, "a truncation keeps no record at or behind its offset");
     // The log end offset must not fall below the log start offset, or old offsets would be reused. In that case, the
     // log is emptied and restarts at the log start offset.
     if (endOffset < log.logStartOffset) return yield* this.#emptyAt(log.logStartOffset);
     // True if records below `offset` are corrupt, so that the truncation removes more records than requested. The log
     // then stores `offset` as the end offset that it should have.
-    const lacksRecords = (log.integrity.unreadableFrom(endOffset)?.from ?? Infinity) < offset;
+    const lacksRecords = point.dropsMisplaced && endOffset < offset ||
+      (log.integrity.unreadableFrom(endOffset)?.from ?? Infinity) < offset;
     // Unseals the segment, which becomes the active one. Its indexes now stay in memory.
     segment.sealed = false;
     segment.useIndexes(indexes);
@@ -269,26 +275,37 @@ export class LogTruncation {
   }
 }
 
+interface CutSearch {
+  /** The index entry of a batch below `offset`, where the scan starts; null to start at the first batch. */
+  readonly start: { readonly position: number; readonly lastOffset: number } | null;
+  readonly offset: number;
+  /** The end offset of the segment. */
+  readonly endOffset: number;
+}
+
 /**
  * Finds the end of the last batch in `segment` that lies entirely below `offset`. Returns null if the batches are
  * corrupt.
  */
-function* findCut(
-  segment: Segment,
-  { from, offset, endOffset }: { readonly from: number; readonly offset: number; readonly endOffset: number },
-): Steps<CutPoint | null> {
-  let nextOffset: number | null = null;
-  const result = yield* scanBatches(segment, {
-    from,
+function* findCut(segment: Segment, search: CutSearch): Steps<CutPoint | null> {
+  const { start, offset, endOffset } = search;
+  let kept: Boundary | null = null;
+  let contradictsIndex = false;
+  const { end, fault } = yield* scanBatches(segment, {
+    from: start?.position ?? 0,
     endOffset,
-    onBatch: (batch) => {
-      if (batch.lastOffset >= offset) return false;
-      nextOffset = batch.nextOffset;
+    onBatch: (batch, position) => {
+      contradictsIndex = position === start?.position && batch.lastOffset !== start.lastOffset;
+      if (contradictsIndex || batch.lastOffset >= offset) return false;
+      kept = { position: position + batch.sizeBytes, offset: batch.nextOffset };
       return true;
     },
   });
-  // If `from` is not 0, it comes from an index entry that points to a batch below `offset`. If the scan did not find
-  // such a batch, the header of that batch is corrupt.
-  const isSound = result.fault === null && (nextOffset !== null || from === 0);
-  return isSound ? { position: result.end, nextOffset } : null;
+  // No checksum covers a base offset or an index entry. Only the batches before them can show which one is right.
+  if (contradictsIndex) return yield* findCut(segment, { ...search, start: null });
+  // If the scan did not find the batch of the index entry, the header of that batch is corrupt.
+  if (fault !== null || kept === null && start !== null) return null;
+  // Misplaced batches at the end go too, because their wrong offsets could become valid as the log grows.
+  const { position, offset: nextOffset } = kept ?? { position: 0, offset: segment.baseOffset };
+  return { position, nextOffset, dropsMisplaced: position < end };
 }

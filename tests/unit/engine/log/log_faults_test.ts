@@ -291,6 +291,40 @@ Deno.test("a truncation that meets a corrupt batch leaves the log unchanged and 
   }
 });
 
+Deno.test("whichever bit of a base offset flips, a truncation ends the log between two batches and hides no loss", async () => {
+  const BATCHES = 7;
+  const wrong: string[] = [];
+  for (const indexIntervalBytes of [0, 150, 4096]) {
+    for (let corrupt = 0; corrupt < BATCHES; corrupt++) {
+      for (let bit = 0; bit < 6; bit++) {
+        for (let kept = 1; kept < BATCHES; kept++) {
+          const disk = new CrashDisk();
+          const { log, events } = await openTinyLog(disk, { config: { indexIntervalBytes } });
+          for (let count = 0; count < BATCHES; count++) appended(log.append(batchOf(["x", "y"]), leader));
+          await log.flush();
+          const size = log.active.sizeBytes / BATCHES;
+          disk.open(log.active.path(".log")).write(
+            new Uint8Array([2 * corrupt ^ 1 << bit]),
+            corrupt * size + 7,
+          );
+          await log.truncateTo(2 * kept);
+          const endsAfter = (count: number) =>
+            log.logEndOffset === 2 * count && log.active.sizeBytes === count * size;
+          const isRefused = endsAfter(BATCHES) && events.some(({ kind }) => kind === "damaged");
+          const lacksCorrupt = corrupt === kept - 1 && endsAfter(corrupt) &&
+            log.integrity.expectedEnd === 2 * kept;
+          if (endsAfter(kept) || isRefused || lacksCorrupt) continue;
+          wrong.push(
+            `interval ${indexIntervalBytes}, bit ${bit} of batch ${corrupt}, ${kept} to keep: ` +
+              `${log.active.sizeBytes / size} batches end at ${log.logEndOffset}`,
+          );
+        }
+      }
+    }
+  }
+  assert.deepEqual(wrong, []);
+});
+
 Deno.test("reopening a cleanly closed log whose last batch is missing from the segment file reports data loss", async () => {
   const disk = new CrashDisk();
   const { log } = await openTinyLog(disk);
