@@ -14,6 +14,11 @@ export class RegistryError extends Error {
 /** The error code for a schema that cannot be parsed. */
 export const INVALID_SCHEMA = 42201;
 
+/** The error code for an HTTP status that has no more specific code. */
+export function codeOfStatus(status: number): number {
+  return status === 403 ? 40301 : status;
+}
+
 /** A version or id as it appears in error messages. */
 type Shown = number | string;
 

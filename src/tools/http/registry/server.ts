@@ -3,7 +3,7 @@
 import { changeOptionsOf } from "./permissions.ts";
 import { EventLog } from "../../../common/core/event_log.ts";
 import { runSteps } from "../../../common/core/work/runner.ts";
-import { refusals, RegistryError } from "../../registry/errors.ts";
+import { codeOfStatus, refusals, RegistryError } from "../../registry/errors.ts";
 import type { Registry } from "../../registry/registry.ts";
 import { parseSubject, subjectText } from "../../registry/subjects.ts";
 import { SchemaError } from "../../../common/schemas/schema.ts";
@@ -163,7 +163,7 @@ export class RegistryServer {
     if (error instanceof RegistryError) return error;
     if (error instanceof SchemaError) return refusals.invalidSchema(error.message);
     const { status, message } = loggedProblem(error, request, this.#http.logger);
-    return { code: status === 403 ? 40301 : status, message };
+    return { code: codeOfStatus(status), message };
   }
 }
 

@@ -9,6 +9,7 @@ import type { BrokerConfig } from "../../../common/config/broker_config.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import { isFields } from "../../../common/core/text/exact_json.ts";
 import { lazily } from "../../../common/core/work/lazily.ts";
+import { codeOfStatus } from "../../registry/errors.ts";
 import type { SchemaFinder } from "../../registry/schema_finder.ts";
 import type { RemoteContext } from "../context.ts";
 import { HistoryRecorder } from "../dashboard/history/recorder.ts";
@@ -173,5 +174,5 @@ function registryRefusal(error: unknown): HttpResponse {
   }
   const { status, message } = problemOf(error);
   if (status >= 500) throw error;
-  return jsonResponse({ error_code: status === 403 ? 40301 : status, message }, status);
+  return jsonResponse({ error_code: codeOfStatus(status), message }, status);
 }
