@@ -135,11 +135,8 @@ export class LogTruncation {
     const indexes = yield* waitFor(segments.ensureIndexes(segment, log.config.indexIntervalBytes));
     // The scan starts before `offset`, because it must find the last batch that the truncation keeps. The end of that
     // batch becomes the new log end offset.
-    const entry = indexes.offsets.floor(offset - 1);
-    const start = entry < 0
-      ? null
-      : { position: indexes.offsets.positionAt(entry), lastOffset: indexes.offsets.offsetAt(entry) };
-    const point = yield* findCut(segment, { start, offset, endOffset: log.endOf(segment) });
+    const from = indexes.offsets.positionFor(offset - 1);
+    const point = yield* findCut(segment, { from, offset, endOffset: log.endOf(segment) });
     // Reports corruption instead of truncating. The truncation point is unknown, and truncating earlier would remove
     // acknowledged records.
     if (point === null) {
@@ -275,36 +272,27 @@ export class LogTruncation {
   }
 }
 
-interface CutSearch {
-  /** The index entry of a batch below `offset`, where the scan starts; null to start at the first batch. */
-  readonly start: { readonly position: number; readonly lastOffset: number } | null;
-  readonly offset: number;
-  /** The end offset of the segment. */
-  readonly endOffset: number;
-}
-
 /**
  * Finds the end of the last batch in `segment` that lies entirely below `offset`. Returns null if the batches are
  * corrupt.
  */
-function* findCut(segment: Segment, search: CutSearch): Steps<CutPoint | null> {
-  const { start, offset, endOffset } = search;
+function* findCut(
+  segment: Segment,
+  { from, offset, endOffset }: { readonly from: number; readonly offset: number; readonly endOffset: number },
+): Steps<CutPoint | null> {
   let kept: Boundary | null = null;
-  let contradictsIndex = false;
   const { end, fault } = yield* scanBatches(segment, {
-    from: start?.position ?? 0,
+    from,
     endOffset,
     onBatch: (batch, position) => {
-      contradictsIndex = position === start?.position && batch.lastOffset !== start.lastOffset;
-      if (contradictsIndex || batch.lastOffset >= offset) return false;
+      if (batch.lastOffset >= offset) return false;
       kept = { position: position + batch.sizeBytes, offset: batch.nextOffset };
       return true;
     },
   });
-  // No checksum covers a base offset or an index entry. Only the batches before them can show which one is right.
-  if (contradictsIndex) return yield* findCut(segment, { ...search, start: null });
-  // If the scan did not find the batch of the index entry, the header of that batch is corrupt.
-  if (fault !== null || kept === null && start !== null) return null;
+  // If `from` is not 0, it comes from an index entry that points to a batch below `offset`. If the scan did not find
+  // such a batch, the header of that batch is corrupt.
+  if (fault !== null || kept === null && from > 0) return null;
   // Misplaced batches at the end go too, because their wrong offsets could become valid as the log grows.
   const { position, offset: nextOffset } = kept ?? { position: 0, offset: segment.baseOffset };
   return { position, nextOffset, dropsMisplaced: position < end };

@@ -12,17 +12,20 @@ export class OrderedBatches {
   readonly #cursor: SegmentCursor;
   #isOutOfOrder = false;
 
-  /** Reads from the batch at the file position `from` to the current end of the segment. */
+  /**
+   * Reads from the batch at the file position `from` to the current end of the segment. No batch may start below
+   * `fromOffset`, which is the segment's base offset by default.
+   */
   constructor(
     log: PartitionLog,
     segment: Segment,
-    options: { readonly from: number; readonly windowBytes: number },
+    options: { readonly from: number; readonly fromOffset?: number; readonly windowBytes: number },
   ) {
     this.#reader = new SegmentReader(
       new ReadAhead(segment, segment.sizeBytes),
       { ...options, to: segment.sizeBytes, checks: "all", maxWholeBytes: Infinity },
     );
-    this.#cursor = new SegmentCursor(segment.baseOffset, log.endOf(segment));
+    this.#cursor = new SegmentCursor(options.fromOffset ?? segment.baseOffset, log.endOf(segment));
   }
 
   get batch(): BatchView {

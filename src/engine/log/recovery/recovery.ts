@@ -501,7 +501,8 @@ function* resumeCleanly(active: Segment, config: LogConfig): Steps<number | null
   }
   if (!active.loadIndexes()) yield* rebuildIndexes(active, config.indexIntervalBytes);
   const resumed = yield* resumeSegment(active);
-  return resumed.fault === null && resumed.end === active.sizeBytes ? resumed.nextOffset : null;
+  const isWhole = resumed.fault === null && resumed.end === active.sizeBytes;
+  return isWhole && resumed.nextOffset > active.baseOffset ? resumed.nextOffset : null;
 }
 
 /**

@@ -203,7 +203,11 @@ function* movePiece(log: PartitionLog, segment: Segment, boundary: Boundary): St
   let head: Segment | null = null;
   try {
     yield* writer.begin(null);
-    const batches = new OrderedBatches(log, segment, { from: boundary.position, windowBytes: BUFFER_BYTES });
+    const batches = new OrderedBatches(log, segment, {
+      from: boundary.position,
+      fromOffset: boundary.offset,
+      windowBytes: BUFFER_BYTES,
+    });
     while (!batches.isLast && batches.fault === null && (yield* waitFor(batches.fill()))) {
       if (isOutdated()) return null;
       while (batches.next()) {

@@ -83,6 +83,12 @@ export class OffsetIndex {
     return partitionPoint(this.#count, (entry) => this.#entries[entry * 2 + 1]! <= position) - 1;
   }
 
+  /** Returns the offset of the entry for the batch at `position`, or null if that batch has no entry. */
+  offsetAtPosition(position: number): number | null {
+    const entry = this.floorPosition(position);
+    return entry >= 0 && this.positionAt(entry) === position ? this.offsetAt(entry) : null;
+  }
+
   offsetAt(entry: number): number {
     return this.baseOffset + this.#entries[entry * 2]!;
   }

@@ -14,6 +14,7 @@ import {
   headerBytes,
   MAGIC_AT,
 } from "../../../common/records/batch.ts";
+import type { OffsetRange } from "../offset_range.ts";
 import { MAX_RELATIVE_OFFSET } from "./offset_index.ts";
 import type { Segment } from "./segment.ts";
 import { baseOffsetAt, SegmentCursor } from "./segment_cursor.ts";
@@ -187,20 +188,56 @@ interface SegmentScanOptions extends Omit<ScanOptions, "from" | "to" | "order"> 
 
 /**
  * Scans the batches of a segment, and skips batches with wrong offsets. Throws DiskError if the segment cannot be read.
+ *
+ * No checksum covers a base offset, and a scan checks it against the batch before. The first batch of a scan from an
+ * index entry has no such batch, so it is compared with that entry.
  */
 export function* scanBatches(segment: Segment, options: SegmentScanOptions): Steps<ScanResult> {
   const { baseOffset, sizeBytes: to } = segment;
-  const { from = 0, endOffset = Infinity } = options;
-  const order = {
-    nextOffset: from === 0 ? baseOffset : null,
-    endOffset: Math.min(endOffset, baseOffset + MAX_RELATIVE_OFFSET + 1),
-  };
+  const { from = 0 } = options;
+  const endOffset = Math.min(options.endOffset ?? Infinity, baseOffset + MAX_RELATIVE_OFFSET + 1);
+  const scan = (nextOffset: number | null, onBatch: ScanOptions["onBatch"]) =>
+    scanSegment(segment, { ...options, from, to, order: { nextOffset, endOffset }, onBatch });
   segment.pins++;
   try {
-    return yield* scanSegment(segment, { ...options, from, to, order });
+    if (from === 0) return yield* scan(baseOffset, options.onBatch);
+    const indexedOffset = segment.indexes?.offsets.offsetAtPosition(from) ?? null;
+    let contradictsIndex = false;
+    const result = yield* scan(null, (batch, position, wholeBatch) => {
+      contradictsIndex = position === from && indexedOffset !== null && batch.lastOffset !== indexedOffset;
+      return !contradictsIndex && options.onBatch(batch, position, wholeBatch);
+    });
+    if (!contradictsIndex) return result;
+    return yield* scan(yield* lowestOffsetAt(segment, from, endOffset), options.onBatch);
   } finally {
     segment.pins--;
   }
+}
+
+/**
+ * Returns the lowest base offset that the batch at the file position `from` may have. Unless the next batch confirms
+ * that batch's own offset, it scans all batches before it.
+ */
+function* lowestOffsetAt(segment: Segment, from: number, endOffset: number): Steps<number> {
+  // An index entry that Kafka wrote may stand for several batches, so a contradiction need not be corruption.
+  const pair: OffsetRange[] = [];
+  yield* scanSegment(segment, {
+    from,
+    to: segment.sizeBytes,
+    headersOnly: true,
+    onBatch: ({ baseOffset, nextOffset }) => pair.push({ from: baseOffset, to: nextOffset }) < 2,
+  });
+  if (pair.length === 2 && pair[0]!.to === pair[1]!.from) return pair[0]!.from;
+  let lowest = segment.baseOffset;
+  yield* scanSegment(segment, {
+    from: 0,
+    to: from,
+    headersOnly: true,
+    order: { nextOffset: lowest, endOffset },
+    onFault: skipCorruption,
+    onBatch: ({ nextOffset }) => void (lowest = nextOffset),
+  });
+  return lowest;
 }
 
 // Finds the next valid batch after a corrupt part of a segment's file. The length fields in that part cannot be

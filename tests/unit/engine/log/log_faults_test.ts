@@ -5,6 +5,9 @@ import { offsetForTimestamp } from "../../../../src/engine/log/read/list_offsets
 import { enforceRetention } from "../../../../src/engine/log/retention/retention.ts";
 import { DiskError, type DiskErrorCode } from "../../../../src/common/platform/disk.ts";
 import { txnMarkerBatch } from "../../../../src/common/records/txn_marker.ts";
+import { runSteps } from "../../../../src/common/core/work/runner.ts";
+import type { BatchView } from "../../../../src/common/records/batch.ts";
+import { scanBatches } from "../../../../src/engine/log/segments/segment_scan.ts";
 import { CrashDisk, type Operation } from "../../../harness/crash_disk.ts";
 import {
   appended,
@@ -411,4 +414,45 @@ Deno.test("a producer snapshot is not deleted when reading it fails with too man
     code: "too-many-files",
   });
   assert.deepEqual(snapshotsIn(context, directory), [1]);
+});
+
+Deno.test("a scan from an index entry accepts the same batches as a scan from the start, whichever offset is wrong", async () => {
+  const BATCHES = 6;
+  const disk = new CrashDisk();
+  const { log } = await openTinyLog(disk, { config: { indexIntervalBytes: 0 } });
+  for (let count = 0; count < BATCHES; count++) appended(log.append(batchOf(["x", "y"]), leader));
+  await log.flush();
+  const segment = log.active;
+  const size = segment.sizeBytes / BATCHES;
+  const scanned = async (from: number) => {
+    const found: number[][] = [];
+    const onBatch = (batch: BatchView, position: number) => void found.push([position, batch.baseOffset]);
+    await runSteps(scanBatches(segment, { from, onBatch }), { loop: log.context, what: "test" });
+    return found;
+  };
+  const compare = async (what: string) => {
+    const all = await scanned(0);
+    for (let from = size; from < segment.sizeBytes; from += size) {
+      assert.deepEqual(
+        await scanned(from),
+        all.filter(([position]) => position! >= from),
+        `${what}, from ${from}`,
+      );
+    }
+  };
+  const file = disk.open(segment.path(".log"));
+  for (let corrupt = 0; corrupt < BATCHES; corrupt++) {
+    for (let bit = 0; bit < 6; bit++) {
+      file.write(new Uint8Array([2 * corrupt ^ 1 << bit]), corrupt * size + 7);
+      await compare(`bit ${bit} of batch ${corrupt}`);
+    }
+    file.write(new Uint8Array([2 * corrupt]), corrupt * size + 7);
+  }
+  // Kafka writes one entry for all batches of an append: the last offset of the last, and the position of the first.
+  const { offsets } = segment.indexes!;
+  offsets.truncateToPosition(0);
+  offsets.append(5, size);
+  offsets.append(12, 5 * size);
+  await compare("entries that contradict intact batches");
+  assert.equal((await scanned(size)).length, BATCHES - 1);
 });

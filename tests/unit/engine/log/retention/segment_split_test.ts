@@ -224,3 +224,36 @@ Deno.test("the preview of a deletion has the bytes and the time range of the rec
     });
   }
 });
+
+Deno.test("whichever bit of a base offset flips, retention deletes only expired records and splits between the right offsets", async () => {
+  const [COUNT, EXPIRED, HOUR_MS] = [40, 13, 3_600_000];
+  const wrong: string[] = [];
+  let splitCount = 0;
+  for (let corrupt = 0; corrupt < COUNT; corrupt++) {
+    for (let bit = 0; bit < 6; bit++) {
+      const disk = new CrashDisk();
+      const { log } = await open(disk, { segmentMs: Number.MAX_SAFE_INTEGER });
+      for (let offset = 0; offset < COUNT; offset++) {
+        appended(log.append(batchOf([VALUE], { timestamp: offset * HOUR_MS }), { leaderEpoch: 0 }));
+      }
+      await log.flush();
+      log.highWatermark = COUNT;
+      disk.open(log.active.path(".log")).write(
+        new Uint8Array([corrupt ^ 1 << bit]),
+        corrupt * BATCH_BYTES + 7,
+      );
+      log.config = { ...log.config, retentionMs: (COUNT - EXPIRED) * HOUR_MS };
+      log.segmentBytesLimit = 2 * BATCH_BYTES;
+      await enforceRetention(log, retentionAt(COUNT * HOUR_MS), { maxBytes: Infinity });
+      if (log.segments.first.baseOffset > 0) splitCount++;
+      const place = `bit ${bit} of batch ${corrupt}`;
+      if (log.logStartOffset > EXPIRED) wrong.push(`${place}: the log starts at ${log.logStartOffset}`);
+      for (const segment of log.segments.list) {
+        const [count, from, to] = [segment.sizeBytes / BATCH_BYTES, segment.baseOffset, log.endOf(segment)];
+        if (count !== to - from) wrong.push(`${place}: ${count} batches lie between ${from} and ${to}`);
+      }
+    }
+  }
+  assert.deepEqual(wrong, []);
+  assert(splitCount >= 6 * (EXPIRED - 3), `only ${splitCount} logs were split`);
+});
