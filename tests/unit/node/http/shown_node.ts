@@ -85,7 +85,8 @@ export class FakeNode {
       get image() {
         return image();
       },
-      metrics: { directories: () => self.disks, look() {}, broker: { mirrors: { samples: () => [] } } },
+      metrics: { directories: () => self.disks, look() {} },
+      plugins: { get: () => ({ samples: () => [] }) },
       partitions: () => [],
       unopenedReplicas: () => [],
     };
