@@ -14,6 +14,7 @@ import {
   type MetadataImage,
   parseConfigResourceKey,
 } from "../../../src/common/metadata/image.ts";
+import { hasAutomaticMinIsr, MIN_ISR } from "../../../src/common/metadata/replication_marks.ts";
 import { listFaults } from "../../../src/tools/admin/test_controls/faults.ts";
 import { offsetsIn } from "../batches.ts";
 import { segmentsIn } from "../corruption.ts";
@@ -130,6 +131,18 @@ function otherOwnersOf(config: string, resource: string): string[] {
   return config === "cluster.removed" ? [`node ${resource}`] : [];
 }
 
+/**
+ * The partitions whose replicas decide a config. The controller sets a topic's automatic `min.insync.replicas`, and the
+ * mark that says so, shortly after a reassignment has changed their number.
+ */
+function decidingPartitions(image: MetadataImage, config: string, resource: string): string[] {
+  const topic = [...image.topics.byName.values()].find(({ id, name }) =>
+    config === `replication.automatic.min.isr/${id}` ||
+    config === MIN_ISR && resource === name && hasAutomaticMinIsr(image, name)
+  );
+  return topic?.partitions.map((_, index) => `partition ${topic.name}-${index}`) ?? [];
+}
+
 function noteMetadata(seen: Observation, image: MetadataImage): void {
   for (const [key, configs] of image.configs.entries()) {
     const { type, name } = parseConfigResourceKey(key);
@@ -143,7 +156,8 @@ function noteMetadata(seen: Observation, image: MetadataImage): void {
       ? "config all brokers"
       : `broker ${name}`;
     for (const [config, value] of configs) {
-      seen.note(`setting ${config} of ${owner}`, value, owner, ...otherOwnersOf(config, name));
+      const others = [...otherOwnersOf(config, name), ...decidingPartitions(image, config, name)];
+      seen.note(`setting ${config} of ${owner}`, value, owner, ...others);
       if (config === "cordoned.log.dirs") seen.cordoned.add(name);
       if (config.startsWith("mirror/")) seen.note(config.replace("/", " "), "exists");
     }
