@@ -1,6 +1,7 @@
 /** A broker with several log directories says which replica is in which (KIP-858). */
 
 import assert from "node:assert/strict";
+import { statfsSync } from "node:fs";
 import { BrokerConfig } from "../../../src/common/config/broker_config.ts";
 import type { MetadataQuorum } from "../../../src/engine/quorum/metadata_quorum.ts";
 import { silentLogger } from "../../../src/common/core/logger.ts";
@@ -190,13 +191,12 @@ Deno.test("log directories: moving a replica to another log directory during wri
 
 Deno.test("log directories: a move that makes a disk limit delete records needs --force", async () => {
   const [first, second] = [temporaryDirectory(), temporaryDirectory()];
-  const configs = {
-    "log.retention.disk.percent": "0.0000000001",
-    "log.retention.check.interval.ms": 3_600_000,
-  };
+  // Each directory gets one topic of 100 kB and may hold 160 kB, so the limit deletes nothing before the move.
+  const { blocks, bsize } = statfsSync(second);
+  const configs = { "log.retention.disk.percent": (100 * 160_000 / (blocks * bsize)).toFixed(15) };
   await using broker = await startBroker({ dataDir: `${first},${second}`, configs });
   const { run, succeed } = commands(broker);
-  await succeed("produce t", `${"x".repeat(999)}\n`.repeat(100));
+  for (const topic of ["t", "u"]) await succeed(`produce ${topic}`, `${"x".repeat(999)}\n`.repeat(100));
   const plan = `${first}/plan.json`;
   const partitions = [{ topic: "t", partition: 0, replicas: [1], log_dirs: [second] }];
   Deno.writeTextFileSync(plan, JSON.stringify({ version: 1, partitions }));
