@@ -44,7 +44,7 @@ export interface MetBrokers {
 /** The services and timeouts of a client. */
 export interface ClusterOptions
   extends
-    Pick<ClientConnectionOptions, "verify" | "fallbackVersions" | "nodeSecret" | "skipsFaults">,
+    Pick<ClientConnectionOptions, "verify" | "fallbackVersions" | "nodeSecret" | "skipsFaults" | "pausedMs">,
     Pick<MetadataCacheOptions, "localTopic"> {
   readonly network: Network;
   readonly clock: Clock;

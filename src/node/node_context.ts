@@ -19,6 +19,7 @@ import { MemoryNetwork } from "../common/platform/network/memory_network.ts";
 import type { Address, Network } from "../common/platform/network/network.ts";
 import { incarnationIdOf } from "../common/security/node_secret.ts";
 import type { NodeTls } from "./listeners/node_tls.ts";
+import type { PausedMs } from "../common/platform/time/pauses.ts";
 import type { Platform } from "../common/platform/platform.ts";
 import type { Process } from "../common/platform/process.ts";
 import type { HandlerTable } from "../engine/server/handlers.ts";
@@ -122,6 +123,8 @@ export class NodeContext {
   config: BrokerConfig;
   /** Returns the newest cluster metadata. The image is empty until this node has received metadata. */
   image: () => MetadataImage = () => emptyImage("");
+  /** The total length of this process's pauses. They are measured once the metadata log is open. */
+  pausedMs: PausedMs = () => 0;
   /** The credentials with which this node authenticates to other nodes. */
   readonly logins: NodeLogins;
   /** Proves to other nodes that a connection belongs to this process. */

@@ -56,6 +56,7 @@ export class OwnClients {
       login: logins.brokers,
       requestTimeoutMs: REQUEST_TIMEOUT_MS,
       connectTimeoutMs: CONNECT_TIMEOUT_MS,
+      pausedMs: () => this.#context.pausedMs(),
     };
   }
 

@@ -159,6 +159,7 @@ export class QuorumPart {
     }, listener.ownAddress);
     context.onFailure(() => member.shutdown(HANDOVER_MS));
     context.image = () => member.quorum.image;
+    context.pausedMs = pausedMs;
     const { config, meta: { nodeId, clusterId } } = place;
     await listener.secure(config, member.quorum);
     const watch = new LeaderWatch(
