@@ -1,5 +1,5 @@
 /**
- * Manages one partition's segments in tiered storage ("the object store") while this broker is its leader.
+ * Manages one partition's segments in tiered storage while this broker is its leader.
  *
  * The broker calls `work` periodically. It lists the object store, reconciles it with the local log, applies retention,
  * repairs incomplete segments and uploads closed ones. The class also serves reads and timestamp lookups below the

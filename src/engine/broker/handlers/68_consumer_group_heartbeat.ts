@@ -140,7 +140,7 @@ function* matchTopics(
   const names = [...broker.metadata.image.topics.byName.keys()].sort();
   const matching = yield* mapSteps(names, (name) => {
     const found = matchers.filter(([, matches]) => matches(name)).map(([pattern]) => pattern);
-    return found.length > 0 && broker.access.has(context, TopicPermission.DESCRIBE, name) ? found : [];
+    return found.length > 0 && broker.access.has(context, PERMISSIONS.topic, name) ? found : [];
   });
   return new Map(patterns.map((pattern) => [
     pattern,

@@ -3,6 +3,7 @@
  * request keeps its API version. A request for many topics is split into several smaller requests.
  */
 
+import { ConfigResourceType } from "../../../common/metadata/image.ts";
 import { applyChanges } from "../../../common/config/changes/alter.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import type { Uuid } from "../../../common/core/ids.ts";
@@ -100,8 +101,6 @@ export async function askController<A extends Api>(
 // As in Kafka, each resource of a request is accepted or rejected separately. A client sees the reason for a rejection
 // only if it has permission to change the resource.
 
-const BROKER = 4;
-
 /** Returns `request` if it is an AlterConfigs or IncrementalAlterConfigs request, otherwise null. */
 function configsRequest(api: Api, request: unknown): AlterRequest | null {
   return api.key === alterConfigs.key || api.key === incrementalAlterConfigs.key
@@ -140,7 +139,7 @@ async function configRefusal(
   context: RequestContext,
 ): Promise<Verdict | null> {
   const { resourceType, resourceName } = resource;
-  if (resourceType !== BROKER || resourceName !== String(broker.nodeId)) return null;
+  if (resourceType !== ConfigResourceType.BROKER || resourceName !== String(broker.nodeId)) return null;
   const wanted = { resourceType, resourceName, operation: "ALTER_CONFIGS" } as const;
   if (configsError(broker.access, context, wanted) !== null) return null;
   const settings = settingsAfter(broker, resource);

@@ -23,7 +23,6 @@ import { controllerApi } from "./declaration.ts";
 export const incrementalAlterConfigsApi = controllerApi(incrementalAlterConfigs, {
   refusal: ({ resources }, error) => ({ responses: eachResource(resources, error) }),
   audit: CONFIG_AUDIT,
-  // A broker validates a change of its own configs before it forwards the request.
   serve(controller) {
     const { access, logger, meta: { nodeId } } = controller;
     return (all, context) => {

@@ -321,6 +321,7 @@ const RULES: ReadonlyMap<Api, LocalRule<Api>> = new Map([
   rule(describeLogDirs, nothing, onCluster),
   rule(listConnections, nothing, onCluster),
   rule(describeConfigs, nothing, () => ({ check: checkConfigs("DESCRIBE_CONFIGS") })),
+  // A broker validates a change of its own configs before it forwards the request.
   rule(incrementalAlterConfigs, nothing, () => ({
     applies: ({ resources }) =>
       resources.every((one) => one.resourceType === ConfigResourceType.BROKER && one.resourceName !== ""),
