@@ -352,6 +352,7 @@ class Reader {
   async #printRecords(fetched: FetchedRecords): Promise<void> {
     const end = this.#ends.get(keyOf(fetched)) ?? Infinity;
     await this.#output.take(fetched, ({ offset }) => offset < end);
+    fetched.release();
     this.#advanceTo(fetched, fetched.nextOffset);
   }
 

@@ -5,6 +5,7 @@
  * records below `fromOffset`, and the aborted transactions that the options name.
  */
 
+import { free } from "../../common/core/bytes/buffers.ts";
 import { ZERO_UUID } from "../../common/core/bytes/uuid.ts";
 import { BatchCursor, BatchView, verifyBatch } from "../../common/records/batch.ts";
 import { readControlKey } from "../../common/records/control_record.ts";
@@ -53,6 +54,9 @@ interface Section {
   readonly aborted: readonly AbortedTransaction[] | null;
 }
 
+/** How many partitions of each response have records that are not released yet. */
+const holders = new WeakMap<ArrayBufferLike, number>();
+
 export class FetchedRecords implements TopicPartition {
   readonly topic: string;
   readonly partition: number;
@@ -69,6 +73,8 @@ export class FetchedRecords implements TopicPartition {
   readonly #keepsAborted: boolean;
   #committed: ReadonlySet<BatchView> | undefined;
   #sizeBytes: number;
+  /** The buffers of the responses that the records lie in. */
+  #buffers: ArrayBufferLike[];
 
   /** Throws {@link DecodeError} when a batch is corrupt. */
   constructor(
@@ -84,6 +90,8 @@ export class FetchedRecords implements TopicPartition {
     this.#keepsAborted = options.keepsAborted ?? false;
     this.#sizeBytes = options.records.length;
     this.#batches = wholeBatches(this, options);
+    this.#buffers = this.isEmpty ? [] : [options.records.buffer];
+    for (const buffer of this.#buffers) holders.set(buffer, (holders.get(buffer) ?? 0) + 1);
     this.#sections = [{ batches: this.#batches.slice(), aborted: options.abortedTransactions }];
     this.nextOffset = Math.max(this.fromOffset, this.#batches.at(-1)?.nextOffset ?? 0);
   }
@@ -117,12 +125,26 @@ export class FetchedRecords implements TopicPartition {
     if (next.fromOffset !== this.nextOffset || next.#batches[0]!.baseOffset < this.nextOffset) return false;
     for (const batch of next.#batches) this.#batches.push(batch);
     this.#sections.push(...next.#sections);
+    this.#buffers.push(...next.#buffers.splice(0));
     this.#sizeBytes += next.#sizeBytes;
     this.#committed = undefined;
     this.nextOffset = next.nextOffset;
     this.highWatermark = next.highWatermark;
     this.endOffset = next.endOffset;
     return true;
+  }
+
+  /**
+   * Declares that neither the records nor any view of their bytes will be used again. A response is freed when all its
+   * partitions are released; otherwise that is left to the garbage collector. Not for a response in the caller's buffer.
+   */
+  release(): void {
+    this.#batches = [];
+    this.#sections = [];
+    for (const buffer of this.#buffers.splice(0)) {
+      holders.set(buffer, holders.get(buffer)! - 1);
+      if (holders.get(buffer) === 0) free(new Uint8Array(buffer));
+    }
   }
 
   get isEmpty(): boolean {

@@ -8,6 +8,7 @@
  */
 
 import { assert } from "../../common/core/assert.ts";
+import { free } from "../../common/core/bytes/buffers.ts";
 import { sum } from "../../common/core/collections/lists.ts";
 import { asError, UsageError } from "../../common/core/errors.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
@@ -447,6 +448,8 @@ export class Producer {
 
   #onDone(batch: ProducerBatch, error: Error | null, response: BatchResponse): void {
     this.#release(batch);
+    // A failed batch may still be part of a request that waits to be encoded.
+    if (error === null) free(batch.bytes);
     const { topic, partition, count } = batch;
     const { baseOffset, logAppendTimeMs, recordErrors } = response;
     const report = { topic, partition, count, baseOffset, error };

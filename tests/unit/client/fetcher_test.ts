@@ -467,3 +467,22 @@ Deno.test("a partition that returns UNKNOWN_SERVER_ERROR is retried, and does no
     assert.deepEqual(await read(fetcher, 1), ["t-0@0=a"]);
   });
 });
+
+Deno.test("a response is freed only when the records of all its partitions are released", async () => {
+  const fake = new FakeCluster();
+  fake.createTopic("t", [0, 0]);
+  const values = ["a".repeat(40_000), "b".repeat(40_000)];
+  values.forEach((value, index) => append(fake.partition("t", index), [value]));
+  await withFetcher(fake, {}, async (fetcher, cluster) => {
+    await cluster.topic("t");
+    for (const partition of [0, 1]) fetcher.add({ topic: "t", partition }, 0);
+    const [first, second] = [(await fetcher.next())!, (await fetcher.next())!];
+    const [one, other] = [first, second].map((fetched) => fetched.cursor().next()!.value!);
+    assert.equal(one!.buffer, other!.buffer, "both partitions have come in one response");
+    first.release();
+    first.release();
+    assert.equal(new TextDecoder().decode(other), values[second.partition]);
+    second.release();
+    assert.ok((other!.buffer as ArrayBuffer).detached);
+  });
+});

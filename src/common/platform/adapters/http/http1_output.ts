@@ -4,6 +4,8 @@
  */
 
 import { Buffer } from "node:buffer";
+import { free } from "../../../core/bytes/buffers.ts";
+import { concatenate, encodeUtf8 } from "../../../core/bytes/bytes.ts";
 import { fetchResponseOf, type HttpResponse, TextResponse } from "../../http_messages.ts";
 import type { Connection } from "../../network/network.ts";
 import { systemTimers } from "../system_time.ts";
@@ -40,6 +42,7 @@ const reasons: Readonly<Record<number, string>> = {
  * reports that within this many microtasks.
  */
 const MICROTASKS = 10;
+const LINE_END = encodeUtf8("\r\n");
 const LAST_CHUNK = Buffer.from("0\r\n\r\n");
 
 /** The options of a response. */
@@ -121,7 +124,9 @@ async function sendParts(
     await connection.write(head);
     for (let part = await next(); !part.done; part = await next()) {
       // Skips empty parts, because an empty chunk marks the end of a chunked body.
-      if (part.value.length > 0) await connection.write(isHttp10 ? part.value : chunkOf(part.value));
+      if (part.value.length > 0) {
+        await (isHttp10 ? connection.write(part.value) : writeChunk(connection, part.value));
+      }
       onSent();
       // Yields after each part. Otherwise a long response could be sent without any pause and block the event loop.
       await systemTimers.yield();
@@ -163,6 +168,8 @@ function currentDate(): string {
   return lastDate.text;
 }
 
-function chunkOf(bytes: Uint8Array): Uint8Array {
-  return Buffer.concat([Buffer.from(`${bytes.length.toString(16)}\r\n`), bytes, Buffer.from("\r\n")]);
+async function writeChunk(connection: Connection, bytes: Uint8Array): Promise<void> {
+  const chunk = concatenate([encodeUtf8(`${bytes.length.toString(16)}\r\n`), bytes, LINE_END]);
+  await connection.write(chunk);
+  free(chunk);
 }
