@@ -8,18 +8,16 @@ import { ByteWriter, concatenate } from "../core/bytes/byte_writer.ts";
 import { messageOf } from "../core/errors.ts";
 import type { Long } from "../core/bytes/long.ts";
 import { decodeUtf8, encodeUtf8, encodeUtf8Into } from "../core/bytes/utf8.ts";
+import { POINT, QUOTE } from "../core/text/json_characters.ts";
+import { JsonStringWriter } from "../core/text/json_string.ts";
 import { visible } from "../core/text/visible.ts";
 import { Path } from "./path.ts";
 import { MAX_JSON_BYTES, type Schema, SchemaError } from "./schema.ts";
 import { textIn } from "./typed.ts";
 import { exactValueOf, ownValueOf } from "./json/values.ts";
 
-const QUOTE = 0x22;
-const POINT = 0x2e;
 /** Above this length, the runtime copies text faster than a loop over its characters. */
 const MAX_LOOP_LENGTH = 256;
-/** From this size, text is copied four bytes at a time. */
-const MIN_WORD_BYTES = 24;
 
 /** A warning about data that could still be decoded. */
 export interface Remark {
@@ -47,15 +45,6 @@ export class Label {
   }
 }
 
-const NO_INPUT = new ByteReader(new Uint8Array(0));
-
-/** Whether one of four bytes is below a space, above a tilde, a quote or a backslash. Each test sets that byte's top bit. */
-function hasSpecialByte(word: number): boolean {
-  const isOutside = word | (word - 0x20202020) | (word + 0x01010101);
-  const isEscaped = ((word ^ 0x22222222) - 0x01010101) | ((word ^ 0x5c5c5c5c) - 0x01010101);
-  return ((isOutside | isEscaped) & 0x80808080) !== 0;
-}
-
 export class JsonOutput extends ByteWriter {
   readonly path = new Path();
   /**
@@ -67,8 +56,7 @@ export class JsonOutput extends ByteWriter {
   maxBytes = MAX_JSON_BYTES;
   /** The first loss of the last {@link append}. It is recorded only for the purpose "value". */
   loss: Loss | null = null;
-  /** Holds a view of the bytes that {@link utf8} has read last. */
-  #input = NO_INPUT;
+  readonly #strings = new JsonStringWriter("visible");
   #limit = 0;
   #remark: Remark | null = null;
 
@@ -148,28 +136,8 @@ export class JsonOutput extends ByteWriter {
 
   /** Writes UTF-8 bytes as a JSON string. Invalid UTF-8 becomes replacement characters and causes a remark. */
   utf8(bytes: Uint8Array, from: number, to: number, invalid?: Pick<Remark, "isBreach">): void {
-    this.ensure(to - from + 2);
-    const { buffer, view } = this;
-    let end = this.position;
-    buffer[end++] = QUOTE;
-    let at = from;
-    if (to - from >= MIN_WORD_BYTES) {
-      if (this.#input.bytes !== bytes) this.#input = new ByteReader(bytes);
-      for (const input = this.#input.view; at + 4 <= to; at += 4, end += 4) {
-        const word = input.getInt32(at, true);
-        if (hasSpecialByte(word)) break;
-        view.setInt32(end, word, true);
-      }
-    }
-    for (; at < to; at++) {
-      const byte = bytes[at]!;
-      if (byte < 0x20 || byte > 0x7e || byte === QUOTE || byte === 0x5c) {
-        return this.string(textIn(bytes, from, to, { onBreach: (reason) => this.remark(reason, invalid) }));
-      }
-      buffer[end++] = byte;
-    }
-    buffer[end++] = QUOTE;
-    this.position = end;
+    if (this.#strings.write(this, bytes, from, to)) return;
+    this.string(textIn(bytes, from, to, { onBreach: (reason) => this.remark(reason, invalid) }));
   }
 
   /**

@@ -60,7 +60,9 @@ export function statedTypeIn(
 }
 
 export function hasTypeHeader(headers: readonly { readonly key: string }[], part: RecordPart): boolean {
-  return headers.some(({ key }) => key === TYPE_HEADERS[part]);
+  const name = part === "key" ? TYPE_HEADERS.key : TYPE_HEADERS.value;
+  for (let at = 0; at < headers.length; at++) if (headers[at]!.key === name) return true;
+  return false;
 }
 
 /**

@@ -27,8 +27,8 @@ const records = fc.record({
   value: bytes,
   headers: fc.array(fc.tuple(text, bytes).map(([key, value]) => ({ key, value })), { maxLength: 2 }),
 });
-const keyHashOf: KeyHasher = (key, partition) =>
-  PARTITIONERS.librdkafka(key, 2) === partition ? { name: "librdkafka", partition } : undefined;
+const keyHashOf: KeyHasher = (key, partition, from, to) =>
+  PARTITIONERS.librdkafka(key, 2, from, to) === partition ? { name: "librdkafka", partition } : undefined;
 const place = { topic: "t", partition: 1, keyHashOf };
 const print = recordPrinter({ format: "json", nullMarker: "" });
 

@@ -3,6 +3,7 @@
  * values. It checks the whole syntax, and throws `SyntaxError`. The caller checks that the bytes are UTF-8.
  */
 
+import { viewOf } from "../bytes/buffers.ts";
 import { decodeUncached, decodeUtf8, encodeUtf8 } from "../bytes/utf8.ts";
 import { MAX_NESTING } from "./exact_json.ts";
 import {
@@ -18,6 +19,7 @@ import {
   QUOTE,
   ZERO,
 } from "./json_characters.ts";
+import { hasEscapedByte } from "./json_string.ts";
 
 const SPACE = 0x20;
 const PLUS = 0x2b;
@@ -36,6 +38,8 @@ const FALSE = encodeUtf8("false");
 const MAX_DIGITS = 15;
 /** The results of further texts share a buffer of this size, and so keep it alive. */
 const CHUNK_BYTES = 65_536;
+/** After this many bytes without an escape, a string is copied four bytes at a time. */
+const PLAIN_RUN_BYTES = 64;
 
 /** The character that each letter after a backslash stands for; 0 for any other letter. */
 const UNESCAPED = new Uint8Array(256);
@@ -282,7 +286,12 @@ export class JsonScanner {
     let to = this.#to;
     this.#isWellFormed = true;
     if (asJson) output[to++] = QUOTE;
-    for (;; at++) {
+    for (let wordsAt = at + PLAIN_RUN_BYTES;; at++) {
+      if (at === wordsAt) {
+        const length = this.#copyWords(at, to);
+        at += length;
+        to += length;
+      }
       let byte = at < bytes.length ? bytes[at]! : END;
       if (byte === QUOTE) break;
       if (byte < SPACE) {
@@ -291,6 +300,7 @@ export class JsonScanner {
       }
       if (byte === BACKSLASH) {
         byte = UNESCAPED[bytes[++at] ?? 0]!;
+        wordsAt = at + PLAIN_RUN_BYTES;
         if (asJson || byte === 0) {
           this.#at = at;
           this.#to = to;
@@ -305,6 +315,19 @@ export class JsonScanner {
     if (asJson) output[to++] = QUOTE;
     this.#at = at + 1;
     this.#to = to;
+  }
+
+  /** Copies whole words of a string from `at` to `to` until one needs a closer look. Returns the number of bytes. */
+  #copyWords(at: number, to: number): number {
+    const source = viewOf(this.#bytes);
+    const target = viewOf(this.#output);
+    let length = 0;
+    for (const last = source.byteLength - at - 4; length <= last; length += 4) {
+      const word = source.getInt32(at + length, true);
+      if (hasEscapedByte(word)) break;
+      target.setInt32(to + length, word, true);
+    }
+    return length;
   }
 
   /** Reads an escape from its letter `u` to its last digit, and a second one if they are a surrogate pair. */

@@ -12,10 +12,13 @@ export const BINARY_PLACEHOLDERS = {
 } as const;
 
 /** The first byte of a placeholder. */
-export const LESS_THAN = 0x3c;
+const LESS_THAN = 0x3c;
 
 const TEXTS = Object.values(BINARY_PLACEHOLDERS);
 const ENCODED = TEXTS.map((text) => encodeUtf8(text));
+
+/** A shorter text contains no placeholder. */
+export const MIN_PLACEHOLDER_BYTES = Math.min(...TEXTS.map(({ length }) => length));
 
 function isPlaceholderAt(bytes: Uint8Array, at: number): boolean {
   return ENCODED.some((one) => one.every((byte, index) => bytes[at + index] === byte));
@@ -27,6 +30,7 @@ export function containsPlaceholder(bytes: Uint8Array): boolean {
 
 /** Returns a placeholder that occurs in a text. */
 export function placeholderIn(bytes: Uint8Array): string | undefined {
+  if (bytes.length < MIN_PLACEHOLDER_BYTES) return undefined;
   for (let at = bytes.indexOf(LESS_THAN); at >= 0; at = bytes.indexOf(LESS_THAN, at + 1)) {
     if (isPlaceholderAt(bytes, at)) {
       return TEXTS.find((text) => equalsAscii(text, bytes, at, at + text.length));

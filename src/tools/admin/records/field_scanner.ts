@@ -6,6 +6,19 @@
  */
 
 import { decodeUtf8, encodeUtf8 } from "../../../common/core/bytes/utf8.ts";
+import {
+  BACKSLASH,
+  CLOSE_ARRAY,
+  CLOSE_OBJECT,
+  COLON,
+  COMMA,
+  MINUS,
+  OPEN_ARRAY,
+  OPEN_OBJECT,
+  POINT,
+  QUOTE,
+  ZERO,
+} from "../../../common/core/text/json_characters.ts";
 
 /** The result for a text that must be parsed. */
 export const NEEDS_PARSING = Symbol("needs parsing");
@@ -16,17 +29,6 @@ const MAX_DEPTH = 32;
 /** JavaScript represents a number of this length without rounding. */
 const MAX_NUMBER_LENGTH = 15;
 
-const QUOTE = 0x22;
-const COMMA = 0x2c;
-const MINUS = 0x2d;
-const DOT = 0x2e;
-const ZERO = 0x30;
-const COLON = 0x3a;
-const BACKSLASH = 0x5c;
-const OPEN_ARRAY = 0x5b;
-const CLOSE_ARRAY = 0x5d;
-const OPEN_OBJECT = 0x7b;
-const CLOSE_OBJECT = 0x7d;
 const WORDS = [true, false, null].map((value) => ({ value, bytes: encodeUtf8(String(value)) }));
 
 export class FieldScanner {
@@ -116,7 +118,7 @@ function endOfPrimitive(bytes: Uint8Array, start: number): number {
   }
   const digitsAt = first === MINUS ? start + 1 : start;
   const end = bytes[digitsAt] === ZERO ? digitsAt + 1 : endOfDigits(bytes, digitsAt);
-  return end !== FAILED && bytes[end] === DOT ? endOfDigits(bytes, end + 1) : end;
+  return end !== FAILED && bytes[end] === POINT ? endOfDigits(bytes, end + 1) : end;
 }
 
 function endOfDigits(bytes: Uint8Array, start: number): number {
@@ -144,7 +146,7 @@ function primitiveAt(bytes: Uint8Array, from: number, to: number): unknown {
   let divisor = 0;
   for (let at = first === MINUS ? from + 1 : from; at < to; at++) {
     divisor *= 10;
-    if (bytes[at] === DOT) divisor = 1;
+    if (bytes[at] === POINT) divisor = 1;
     else digits = 10 * digits + (bytes[at]! - ZERO);
   }
   // Both integers are exact, so their quotient is rounded as a parser rounds the text.

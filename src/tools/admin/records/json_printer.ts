@@ -6,16 +6,11 @@
 import { isUtf8 } from "node:buffer";
 import { PARTITIONER_NAMES } from "../../../client/partitioner.ts";
 import type { ByteWriter } from "../../../common/core/bytes/byte_writer.ts";
-import { decodeUncached, decodeUtf8, encodeUtf8 } from "../../../common/core/bytes/utf8.ts";
+import { decodeUncached, encodeUtf8 } from "../../../common/core/bytes/utf8.ts";
 import { BoundedMap } from "../../../common/core/collections/bounded_map.ts";
-import {
-  BACKSLASH,
-  CLOSE_ARRAY,
-  CLOSE_OBJECT,
-  COMMA,
-  QUOTE,
-} from "../../../common/core/text/json_characters.ts";
+import { CLOSE_ARRAY, CLOSE_OBJECT, COMMA, QUOTE } from "../../../common/core/text/json_characters.ts";
 import { JsonScanner } from "../../../common/core/text/json_scanner.ts";
+import { JsonStringWriter } from "../../../common/core/text/json_string.ts";
 import { LongString } from "../../../common/core/text/long_string.ts";
 import { visible } from "../../../common/core/text/visible.ts";
 import {
@@ -27,7 +22,7 @@ import {
 } from "../../../common/schemas/wire_format.ts";
 import type { Decoded, ReadableRecord } from "../../registry/reading/readable_records.ts";
 import { Span } from "../../registry/reading/span.ts";
-import { BINARY_PLACEHOLDERS, containsPlaceholder, LESS_THAN } from "./binary_placeholders.ts";
+import { BINARY_PLACEHOLDERS, containsPlaceholder, MIN_PLACEHOLDER_BYTES } from "./binary_placeholders.ts";
 import { writeChecksum } from "./export_checksum.ts";
 import type { RecordOrigin } from "./topic_reader.ts";
 
@@ -89,6 +84,7 @@ export class JsonPrinter {
   readonly #response: ResponseParts | undefined;
   readonly #headerStarts = new BoundedMap<string, string>(100);
   readonly #scanner = new JsonScanner();
+  readonly #strings: JsonStringWriter;
   readonly #span = new Span();
   /** The start of the last record, up to its offset. The next record is usually of the same partition. */
   #start = { topic: "", partition: -1, text: NULL };
@@ -96,6 +92,7 @@ export class JsonPrinter {
   constructor(format: ValueFormat, response?: ResponseParts) {
     this.#format = format;
     this.#response = response;
+    this.#strings = new JsonStringWriter(response === undefined ? "visible" : "standard");
   }
 
   /** Appends one JSON object, without a line break. */
@@ -199,8 +196,10 @@ export class JsonPrinter {
     const isText = this.#format !== "base64" &&
       (response === undefined ? this.#writeText(output, bytes) : isImportable(bytes.view));
     if (!isText) put(output, labels.base64);
-    if (response !== undefined) response.defer(new LongString(bytes.view, { isBase64: !isText }));
-    else if (!isText) {
+    // The string outlives the fetched records, so it needs a copy.
+    if (response !== undefined) {
+      response.defer(new LongString(new Uint8Array(bytes.view), { isBase64: !isText }));
+    } else if (!isText) {
       output.writeUint8(QUOTE);
       output.writeUtf8(bytes.view.toBase64());
       output.writeUint8(QUOTE);
@@ -210,25 +209,8 @@ export class JsonPrinter {
 
   /** Writes bytes as a JSON string. Returns false, and writes nothing, if they need base64. */
   #writeText(output: ByteWriter, span: Span): boolean {
-    const { bytes, to: end } = span;
-    output.ensure(2 * span.length + 2);
-    const { buffer } = output;
-    let to = output.position;
-    let at = span.from;
-    buffer[to++] = QUOTE;
-    for (; at < end; at++) {
-      const byte = bytes[at]!;
-      if (byte < 0x20 || byte > 0x7e || byte === LESS_THAN) break;
-      if (byte === QUOTE || byte === BACKSLASH) buffer[to++] = BACKSLASH;
-      buffer[to++] = byte;
-    }
-    const isWhole = at === end;
-    if (!isWhole && !isImportable(span.view)) return false;
-    output.position = to;
-    // The runtime escapes the rest, from the first character that needs a closer look.
-    if (isWhole) output.writeUint8(QUOTE);
-    else output.writeUtf8(this.#quoted(decodeUtf8(bytes, at, end)).slice(1));
-    return true;
+    if (span.length >= MIN_PLACEHOLDER_BYTES && containsPlaceholder(span.view)) return false;
+    return this.#strings.write(output, span.bytes, span.from, span.to);
   }
 
   /** `unchecked` is the record if its checksum is still missing. */
@@ -269,8 +251,8 @@ export class JsonPrinter {
       output.writeUint8(CLOSE_OBJECT);
     }
     output.writeUint8(CLOSE_ARRAY);
-    const { key } = record;
-    const keyHash = key && origin.keyHashOf?.(key, origin.partition);
+    const key = this.#span.select(record, "key");
+    const keyHash = key && origin.keyHashOf?.(key.bytes, origin.partition, key.from, key.to);
     if (!keyHash) return;
     put(output, KEY_HASHES[keyHash.name]!);
     output.writeDecimal(keyHash.partition);

@@ -17,16 +17,27 @@ export interface KeyHash {
   readonly partition: number;
 }
 
-/** Returns the field for a record of one topic; undefined if the topic's partitioner maps the key elsewhere. */
-export type KeyHasher = (key: Uint8Array, partition: number) => KeyHash | undefined;
+/**
+ * Returns the field for a record of one topic; undefined if the topic's partitioner maps the key elsewhere. The key may be
+ * a range of its array.
+ */
+export type KeyHasher = (
+  key: Uint8Array,
+  partition: number,
+  from?: number,
+  to?: number,
+) => KeyHash | undefined;
 
 /** The hasher follows the metadata of `cluster` if the topic gets more partitions. `client` sends the requests. */
 export async function keyHasherOf(cluster: Cluster, topic: string, client = cluster): Promise<KeyHasher> {
   await client.refresh([topic]);
   const { hashes } = await prevailingPartitioningOf(client, topic);
-  return (key, partition) => {
+  return (key, partition, from = 0, to = key.length) => {
     const count = (cluster.known(topic) ?? client.known(topic))?.partitions.length ?? 0;
-    for (const name of hashes) if (PARTITIONERS[name](key, count) === partition) return { name, partition };
+    for (let at = 0; at < hashes.length; at++) {
+      const name = hashes[at]!;
+      if (PARTITIONERS[name](key, count, from, to) === partition) return { name, partition };
+    }
     return undefined;
   };
 }

@@ -150,5 +150,6 @@ export class PartitionRead {
         page.take(record, origin);
       },
     });
+    fetched.release();
   }
 }

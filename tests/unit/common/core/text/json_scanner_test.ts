@@ -36,6 +36,7 @@ const ESCAPES = [
 const SURROGATES = ["u20AC", "ud83d", "uDE00", "udbff", "udfff", "uffff", "u07ff", "u0800"];
 const character = fc.constantFrom(
   ..."ab /é😀\x7f\u2028",
+  "a run without escapes that is long enough to be copied in whole wörds",
   ...[...ESCAPES, ...SURROGATES].map((one) => `\\${one}`),
 );
 const string = fc.array(character).map((all) => `"${all.join("")}"`);
