@@ -12,6 +12,8 @@ import {
   type Line,
   LineReader,
   type Lines,
+  NEWLINE,
+  RETURN,
   TOO_LONG,
   UnreadableRest,
   withoutMark,
@@ -120,8 +122,6 @@ async function* wholeOf(source: ByteSource, maxBytes: number): AsyncGenerator<Li
   yield [await bytesOf(source, maxBytes)];
 }
 
-const NEWLINE = 10;
-const RETURN = 13;
 // deno-lint-ignore no-control-regex -- they tell binary data from text
 const BINARY = /[\x00-\x08\x0e-\x1f]/;
 /** Matches the first line of a JSON object or array that continues on the next line. */

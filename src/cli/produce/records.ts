@@ -6,7 +6,7 @@
 import { type Draft, JsonPart } from "../../tools/admin/records/input_record.ts";
 import type { NewRecord } from "../../tools/admin/records/new_record.ts";
 import type { ProducerRecord } from "../../client/producer/options.ts";
-import { encodeUtf8, textOf } from "../../common/core/bytes/bytes.ts";
+import { encodeUtf8 } from "../../common/core/bytes/bytes.ts";
 import { indexOfBytes, isSameList } from "../../common/core/collections/lists.ts";
 import { UsageError } from "../../common/core/errors.ts";
 import { counted } from "../../common/core/text/amounts.ts";
@@ -14,6 +14,7 @@ import { OPEN_ARRAY, OPEN_OBJECT } from "../../common/core/text/json_characters.
 import { jsonBytesOf, type JsonData, JsonScanner } from "../../common/core/text/json_scanner.ts";
 import { type CliContext, sayLine } from "../context.ts";
 import { checkedDraftOf, mustBeUtf8, OPTION_NAMES, recordIn } from "../shared/records/json_record.ts";
+import { isBlank } from "../shared/records/lines.ts";
 
 /**
  * Describes how input lines become records: the format of a line, and the key, headers and partition that all records
@@ -36,9 +37,6 @@ export interface LineFormat {
   readonly template?: string | undefined;
   readonly whole?: boolean;
 }
-
-const SPACE = 32;
-const MAX_ASCII = 127;
 
 type Headers = NonNullable<ProducerRecord["headers"]>;
 
@@ -133,11 +131,6 @@ function lineMaker(format: LineFormat, { headers, isSkipped }: Parts): (line: Ui
     if (isSkipped(line)) return null;
     throw new UsageError(`missing separator ${JSON.stringify(keySeparator)} between key and value`);
   };
-}
-
-function isBlank(line: Uint8Array): boolean {
-  const first = line[0] ?? SPACE;
-  return (first <= SPACE || first > MAX_ASCII) && textOf(line)?.trim() === "";
 }
 
 /**

@@ -3,8 +3,17 @@
  * copying each line. A caller awaits `fill`, calls `next` until it returns undefined, and repeats.
  */
 
-import { ByteWriter, concatenate, encodeUtf8 } from "../../../common/core/bytes/bytes.ts";
+import { ByteWriter, concatenate, encodeUtf8, textOf } from "../../../common/core/bytes/bytes.ts";
 import { UsageError } from "../../../common/core/errors.ts";
+import {
+  BACKSLASH,
+  CLOSE_ARRAY,
+  CLOSE_OBJECT,
+  COMMA,
+  OPEN_ARRAY,
+  OPEN_OBJECT,
+  QUOTE,
+} from "../../../common/core/text/json_characters.ts";
 import { encodingOf, latin1Of } from "../../../common/core/text/text_file.ts";
 
 /** Where bytes come from: standard input or a file. */
@@ -15,8 +24,10 @@ export interface ByteSource {
 
 const INITIAL_BYTES = 256 * 1024;
 const PEEKED_BYTES = 4_096;
-const NEWLINE = 10;
-const RETURN = 13;
+export const NEWLINE = 10;
+export const RETURN = 13;
+const SPACE = 32;
+const MAX_ASCII = 127;
 
 /** Stands in for a line that was skipped because it is too long. */
 export const TOO_LONG = Symbol("a line that is too long");
@@ -51,6 +62,12 @@ export function generatedLines<Item>(
       return done !== true;
     },
   };
+}
+
+/** Whether the bytes from `from` up to `to` are only white space. */
+export function isBlank(bytes: Uint8Array, from = 0, to = bytes.length): boolean {
+  const first = from < to ? bytes[from]! : SPACE;
+  return (first <= SPACE || first > MAX_ASCII) && textOf(bytes.subarray(from, to))?.trim() === "";
 }
 
 /** An error after which the rest of the input cannot be read. It is always the last item of the input. */
@@ -287,10 +304,6 @@ async function* valuesOf(source: ByteSource, maxBytes: number): AsyncGenerator<L
   for await (const chunk of chunksOf(source)) yield splitter.split(chunk);
   yield splitter.end();
 }
-
-const codeOf = (sign: string) => sign.charCodeAt(0);
-const [QUOTE, BACKSLASH, COMMA, SPACE] = [...'"\\, '].map(codeOf) as [number, number, number, number];
-const [OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT, CLOSE_OBJECT] = [..."[]{}"].map(codeOf);
 
 /** Finds the top-level values, and the elements of top-level arrays, without parsing them. */
 class Splitter {
