@@ -50,7 +50,7 @@ export function checkFields(
     if (!Object.hasOwn(rules, name)) {
       throw new UsageError(`${call}: unknown option "${name}"; ${nameHint(name, Object.keys(rules))}`);
     }
-    const [expected, accepts] = rules[name]!;
+    const { 0: expected, 1: accepts } = rules[name]!;
     const value = options[name as keyof object];
     if (value !== undefined && !accepts(value)) {
       throw new UsageError(`${call}: ${describeInvalid(name, value, expected)}`);

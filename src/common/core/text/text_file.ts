@@ -3,10 +3,9 @@
  * write one byte per character.
  */
 
+import { isUtf8 } from "node:buffer";
+import { decodeUncached, encodeUtf8 } from "../bytes/utf8.ts";
 import { messageOf, UsageError } from "../errors.ts";
-
-/** Shared, because creating a decoder takes longer than decoding a small request body. */
-const UTF8 = new TextDecoder("utf-8", { fatal: true });
 
 /** The encoding that a byte-order mark names; UTF-8 if there is none. */
 export function encodingOf({ 0: first, 1: second }: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" {
@@ -17,15 +16,25 @@ export function encodingOf({ 0: first, 1: second }: Uint8Array): "utf-8" | "utf-
     : "utf-8";
 }
 
-/** The text without its byte-order mark. Null if it is invalid, or is UTF-16 without a mark, which has zero bytes. */
-export function textOfFile(bytes: Uint8Array): string | null {
+/**
+ * The text in UTF-8, without its byte-order mark. Null if it is invalid, or is UTF-16 without a mark, which has zero
+ * bytes.
+ */
+export function utf8OfFile(bytes: Uint8Array): Uint8Array | null {
+  const encoding = encodingOf(bytes);
+  let utf8 = bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf ? bytes.subarray(3) : bytes;
   try {
-    const encoding = encodingOf(bytes);
-    const text = (encoding === "utf-8" ? UTF8 : new TextDecoder(encoding, { fatal: true })).decode(bytes);
-    return text.includes("\0") ? null : text;
+    if (encoding !== "utf-8") utf8 = encodeUtf8(new TextDecoder(encoding, { fatal: true }).decode(bytes));
   } catch {
     return null;
   }
+  return isUtf8(utf8) && !utf8.includes(0) ? utf8 : null;
+}
+
+/** Like {@link utf8OfFile}, as a string. */
+export function textOfFile(bytes: Uint8Array): string | null {
+  const utf8 = utf8OfFile(bytes);
+  return utf8 && decodeUncached(utf8);
 }
 
 /** Like `textOfFile`, but throws {@link UsageError} with the file's name when it is neither UTF-8 nor UTF-16. */

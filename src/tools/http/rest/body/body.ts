@@ -4,8 +4,9 @@
  */
 
 import { concatenate } from "../../../../common/core/bytes/byte_writer.ts";
+import { decodeUncached, encodeUtf8 } from "../../../../common/core/bytes/utf8.ts";
 import { messageOf } from "../../../../common/core/errors.ts";
-import { textOfFile } from "../../../../common/core/text/text_file.ts";
+import { utf8OfFile } from "../../../../common/core/text/text_file.ts";
 import { type HttpRequest, ReceivedRequest } from "../../../../common/platform/http_messages.ts";
 import type { Clock, Timer, Timers } from "../../../../common/platform/platform.ts";
 import { parseExact } from "../../../../common/core/text/exact_json.ts";
@@ -72,6 +73,11 @@ export class BodyReader {
    * - 503: the memory limit or the limit on concurrent bodies is reached.
    */
   async read(request: HttpRequest, maxBytes: number, sender?: Sender): Promise<string> {
+    return decodeUncached(await this.readUtf8(request, maxBytes, sender));
+  }
+
+  /** Like {@link read}, but returns the text in UTF-8, without a byte-order mark. */
+  async readUtf8(request: HttpRequest, maxBytes: number, sender?: Sender): Promise<Uint8Array> {
     const encodings = encodingsOf(request);
     const length = request.headers.get("content-length");
     if (length !== null && Number(length) > maxBytes) throw tooLarge(maxBytes);
@@ -112,7 +118,7 @@ export class BodyReader {
       held?.release();
     }
     sender?.demandUser?.();
-    return decode(bytes, charsetOf(request));
+    return utf8Of(bytes, charsetOf(request));
   }
 
   /** Stops the timer and stops tracking the bodies that are still arriving. Their reads are not aborted. */
@@ -196,15 +202,13 @@ function charsetOf(request: HttpRequest): string | null {
   return named === undefined || /^utf-?(8|16)$/i.test(named) ? null : named;
 }
 
-/**
- * Decodes a request body to text. Rejects invalid bytes, because replacement characters would change the stored data.
- */
-function decode(content: Bytes, charset: string | null): string {
+/** Rejects invalid bytes, because replacement characters would change the stored data. */
+function utf8Of(content: Bytes, charset: string | null): Uint8Array {
   const bytes = content instanceof Uint8Array ? content : new Uint8Array(content);
-  if (charset !== null) return decodeAs(charset, bytes);
-  const text = textOfFile(bytes);
-  if (text === null) throw new Problem(400, "the body is not UTF-8");
-  return text;
+  if (charset !== null) return encodeUtf8(decodeAs(charset, bytes));
+  const utf8 = utf8OfFile(bytes);
+  if (utf8 === null) throw new Problem(400, "the body is not UTF-8");
+  return utf8;
 }
 
 function decodeAs(charset: string, bytes: Uint8Array): string {

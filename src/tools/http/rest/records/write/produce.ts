@@ -99,11 +99,11 @@ export const produceRoute = route({
   },
   problems: [404, 409, 422],
   async handle({ params: { topic }, query, request, sender }, rest) {
-    const text = await rest.bodies.read(request, rest.http.config.get("http.max.body.bytes"), sender);
+    const utf8 = await rest.bodies.readUtf8(request, rest.http.config.get("http.max.body.bytes"), sender);
     if (query.topicId !== undefined) await consumePartition.identify(rest.reading, topic, query.topicId);
     const to = { rest, sender, topic };
     // Most requests have nothing to wait for in these steps, so they are spared an `await`.
-    const parsed = (contentTypeOf(request) === LINES_TYPE ? recordsOfLines : recordsOf)(text, to);
+    const parsed = (contentTypeOf(request) === LINES_TYPE ? recordsOfLines : recordsOf)(utf8, to);
     const records = parsed instanceof Promise ? await parsed : parsed;
     // With acks=0 a broker sends no response, so its refusal would not reach the sender.
     if (query.acks === "0") sender.demand(TopicPermission.WRITE, topic);

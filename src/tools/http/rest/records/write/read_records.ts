@@ -4,7 +4,7 @@
  */
 
 import type { Long } from "../../../../../common/core/bytes/long.ts";
-import { encodeUtf8 } from "../../../../../common/core/bytes/utf8.ts";
+import { decodeUncached, encodeUtf8 } from "../../../../../common/core/bytes/utf8.ts";
 import { OPEN_ARRAY, OPEN_OBJECT } from "../../../../../common/core/text/json_characters.ts";
 import { JsonScanner } from "../../../../../common/core/text/json_scanner.ts";
 import { charged } from "../../../../../common/core/work/meter.ts";
@@ -63,11 +63,11 @@ export const newRecords = named(
  * checked first, because reading may register a schema.
  */
 export function recordsOf(
-  text: string,
+  utf8: Uint8Array,
   to: Destination,
 ): SentRecord | SentRecord[] | Promise<SentRecord | SentRecord[]> {
   produceRecords.check(to.topic);
-  const parser = new BodyParser(text);
+  const parser = new BodyParser(utf8);
   if (!parser.hasRecords()) {
     const given = charged(to.rest.http.meter, () => readValue(newRecord, parser.one()));
     return andThen(encodedRecords([given], to, (_, make) => checked(make)), ([one]) => one!);
@@ -83,8 +83,8 @@ export function recordsOf(
 }
 
 /** Parses a JSON body in which the lists that are `levels` objects deep hold records. */
-export async function bodyWithRecords(text: string, levels: number, loop: Loop): Promise<unknown> {
-  return await runSteps(new BodyParser(text).whole(levels), { loop, what: WORK });
+export async function bodyWithRecords(utf8: Uint8Array, levels: number, loop: Loop): Promise<unknown> {
+  return await runSteps(new BodyParser(utf8).whole(levels), { loop, what: WORK });
 }
 
 /** Most requests have one record and wait for nothing, so they are spared a promise. */
@@ -133,9 +133,12 @@ function inRecords<T>(index: number, make: () => T): T {
 }
 
 /** Parses a text with one JSON record per line (NDJSON). */
-export async function recordsOfLines(text: string, to: Destination): Promise<SentRecord[]> {
+export async function recordsOfLines(utf8: Uint8Array, to: Destination): Promise<SentRecord[]> {
   produceRecords.check(to.topic);
-  const lines = text.split("\n").map((line, index) => ({ text: line.trim(), number: index + 1 }))
+  const lines = decodeUncached(utf8).split("\n").map((line, index) => ({
+    text: line.trim(),
+    number: index + 1,
+  }))
     .filter((line) => line.text !== "");
   if (lines.length === 0) throw new Problem(422, "the request body has no records; send one record per line");
   if (lines.length > MAX_BATCH_RECORDS) {
@@ -143,7 +146,7 @@ export async function recordsOfLines(text: string, to: Destination): Promise<Sen
   }
   const scanner = new JsonScanner();
   const read = (line: Line) =>
-    inLine(line, () => readValue(newRecord, new BodyParser(line.text, scanner).one()));
+    inLine(line, () => readValue(newRecord, new BodyParser(encodeUtf8(line.text), scanner).one()));
   const given = await runSteps(mapSteps(lines, read), { loop: to.rest.http, what: WORK });
   return await encodedRecords(given, to, (index, make) => inLine(lines[index]!, () => checked(make)));
 }
@@ -175,9 +178,9 @@ class BodyParser {
   readonly #scanner: JsonScanner;
   #recordsLeft = MAX_BATCH_RECORDS;
 
-  constructor(text: string, scanner = new JsonScanner()) {
+  constructor(utf8: Uint8Array, scanner = new JsonScanner()) {
     this.#scanner = scanner;
-    scanner.restart(encodeUtf8(text));
+    scanner.restart(utf8);
   }
 
   one(): NewRecord | InvalidValue {

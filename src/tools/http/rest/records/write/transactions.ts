@@ -55,8 +55,8 @@ export const transactionRoute = route({
   success: { status: 200, description: "Everything is stored.", schema: committed },
   problems: [404, 413, 422],
   async handle({ request, sender, query: { partitioner } }, rest) {
-    const text = await rest.bodies.read(request, rest.http.config.get("http.max.body.bytes"), sender);
-    const body = await bodyWithRecords(text, 2, rest.http);
+    const utf8 = await rest.bodies.readUtf8(request, rest.http.config.get("http.max.body.bytes"), sender);
+    const body = await bodyWithRecords(utf8, 2, rest.http);
     const records = await choosePartitions(
       await parseAndEncodeRecords(body, rest, sender),
       rest,
