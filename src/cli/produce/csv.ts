@@ -6,11 +6,12 @@
 import { UsageError } from "../../common/core/errors.ts";
 import { parseGiven, printExact } from "../../common/core/text/exact_json.ts";
 import { emptyRecord, type NewRecord } from "../../tools/admin/records/new_record.ts";
+import { partOf } from "../../common/core/bytes/buffers.ts";
 import { ByteWriter, encodeUtf8 } from "../../common/core/bytes/bytes.ts";
 import { CLOSE_OBJECT, OPEN_OBJECT } from "../../common/core/text/json_characters.ts";
 import type { JsonData } from "../../common/core/text/json_scanner.ts";
 import { JsonStringWriter } from "../../common/core/text/json_string.ts";
-import { bytesOfText, partOf } from "../../common/serdes/small_bytes.ts";
+import { bytesOfText } from "../../common/serdes/small_bytes.ts";
 import { type CellType, type CellTypes, TEXT_CELL } from "../../common/schemas/cell_types.ts";
 import type { RecordPart } from "../../common/schemas/wire_format.ts";
 import {

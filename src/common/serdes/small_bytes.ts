@@ -5,14 +5,13 @@
  */
 
 import { Buffer } from "node:buffer";
+import { partOf } from "../core/bytes/buffers.ts";
 import { encodeUtf8 } from "../core/bytes/bytes.ts";
 
 const SHARED_BYTES = 64 * 1024;
 const LARGEST_BYTES = 1024;
 /** Engines keep an array of this size on their own heap, which is faster than making a view. */
 const INLINE_BYTES = 64;
-/** Up to this length, a loop over the bytes is faster than a call into the engine. */
-const LOOPED_BYTES = 32;
 
 let shared = new Uint8Array(0);
 /** The same memory, for its method that writes text at an offset. */
@@ -39,14 +38,6 @@ export function smallCopyOf(bytes: Uint8Array, gap = 0): Uint8Array<ArrayBuffer>
   const copy = roomFor(gap + bytes.length);
   copy.set(bytes, gap);
   return copy;
-}
-
-/** The bytes from `from` up to `to`: a copy if they are few, and otherwise a view. */
-export function partOf(bytes: Uint8Array, from: number, to: number): Uint8Array {
-  if (to - from > LOOPED_BYTES) return bytes.subarray(from, to);
-  const part = new Uint8Array(to - from);
-  for (let at = from; at < to; at++) part[at - from] = bytes[at]!;
-  return part;
 }
 
 /** The UTF-8 bytes of `text`, preceded by `gap` zero bytes. */

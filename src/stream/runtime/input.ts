@@ -9,7 +9,7 @@ import { Deque } from "../../common/core/collections/deque.ts";
 import { ZERO_UUID } from "../../common/core/bytes/uuid.ts";
 import { RecordCursor } from "../../common/records/record.ts";
 import type { SourceRecord } from "../records.ts";
-import { partOf } from "../../common/serdes/small_bytes.ts";
+import { partOf } from "../../common/core/bytes/buffers.ts";
 
 /** Like `FetchedRecords.records`, but each record is a plain object, because a task reads its fields several times. */
 function* recordsIn({ batches, fromOffset }: FetchedRecords): Generator<SourceRecord, void> {

@@ -3,7 +3,7 @@
  * values. It checks the whole syntax, and throws `SyntaxError`. The caller checks that the bytes are UTF-8.
  */
 
-import { viewOf } from "../bytes/buffers.ts";
+import { partOf, viewOf } from "../bytes/buffers.ts";
 import { decodeUncached, decodeUtf8, encodeUtf8 } from "../bytes/utf8.ts";
 import { MAX_NESTING } from "./exact_json.ts";
 import {
@@ -202,7 +202,7 @@ export class JsonScanner {
     }
     const from = this.#to;
     this.#copyString(false);
-    return { utf8: this.#output.subarray(from, this.#to), isString: true, isWellFormed: this.#isWellFormed };
+    return { utf8: partOf(this.#output, from, this.#to), isString: true, isWellFormed: this.#isWellFormed };
   }
 
   /**

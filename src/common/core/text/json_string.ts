@@ -7,8 +7,10 @@ import { encodeUtf8 } from "../bytes/utf8.ts";
 import { BACKSLASH, QUOTE } from "./json_characters.ts";
 import { visible } from "./visible.ts";
 
-/** From this size, a text repays the view through which it is copied four bytes at a time. */
-const MIN_WORD_BYTES = 24;
+/** From this size, a text is copied four bytes at a time wherever it has no escapes. */
+const MIN_WORD_BYTES = 256;
+/** How many bytes are then copied singly after an escape: few if it ends a plain run, and many if escapes are dense. */
+const [FEW_BYTES, MANY_BYTES] = [4, 64];
 /** As an int32, because a larger constant makes the engines compute with doubles. */
 const TOP_BITS = 0x80808080 | 0;
 
@@ -21,6 +23,12 @@ export function hasEscapedByte(word: number): boolean {
 
 /** Whether one of four bytes is DEL, or is not ASCII. */
 const hasHighByte = (word: number) => ((word | (word + 0x01010101)) & TOP_BITS) !== 0;
+
+/** Marks a byte that is not printable ASCII in {@link BACKSLASHES}. */
+const OTHER = 2;
+/** How many backslashes precede each byte. A table saves the branches, which are unpredictable in JSON text. */
+const BACKSLASHES = new Uint8Array(256).fill(OTHER).fill(0, 0x20, 0x7f);
+BACKSLASHES[QUOTE] = BACKSLASHES[BACKSLASH] = 1;
 
 /** The escapes of the characters below U+10000. Each character is examined when it first occurs. */
 class Escapes {
@@ -71,15 +79,19 @@ export class JsonStringWriter {
     let isChecked = false;
     buffer[to++] = QUOTE;
     for (let at = from; at < end;) {
+      const runAt = at;
       for (; words !== null && at + 4 <= end; at += 4, to += 4) {
         const word = words.getInt32(at, true);
         if (hasEscapedByte(word) || hasHighByte(word)) break;
         view.setInt32(to, word, true);
       }
-      for (const stop = words === null ? end : Math.min(end, at + 8); at < stop;) {
+      const stop = words === null ? end : Math.min(end, at + (at - runAt > 8 ? FEW_BYTES : MANY_BYTES));
+      while (at < stop) {
         const byte = bytes[at]!;
-        if (byte >= 0x20 && byte < 0x7f) {
-          if (byte === QUOTE || byte === BACKSLASH) buffer[to++] = BACKSLASH;
+        const backslashes = BACKSLASHES[byte]!;
+        if (backslashes !== OTHER) {
+          buffer[to] = BACKSLASH;
+          to += backslashes;
           buffer[to++] = byte;
           at++;
           continue;

@@ -48,13 +48,16 @@ const MAX_NAMES = 10_000;
  */
 class Name {
   readonly text: string;
+  /** The name as it was written, with its quotes and its colon. */
+  readonly token: string;
   /** The name that followed this one. */
   next: Name | null = null;
   /** Precedes the first name of the objects within this member's value. */
   inner: Name | null = null;
 
-  constructor(text: string) {
+  constructor(text = "", token = "") {
     this.text = text;
+    this.token = token;
   }
 }
 
@@ -67,7 +70,7 @@ export class JsonParser {
   #text = "";
   #at = 0;
   #depth = 0;
-  #root = new Name("");
+  #root = new Name();
   #names = 0;
 
   /** With "exact", values are those of `parseExact`, and a repeated name is refused. With "plain", those of `JSON.parse`. */
@@ -77,7 +80,7 @@ export class JsonParser {
 
   /** Throws `SyntaxError`, also for nesting deeper than {@link MAX_NESTING}, or {@link SchemaError} for a repeated name. */
   parse(text: string): unknown {
-    if (this.#names > MAX_NAMES) [this.#root, this.#names] = [new Name(""), 0];
+    if (this.#names > MAX_NAMES) [this.#root, this.#names] = [new Name(), 0];
     this.#text = text;
     this.#at = this.#depth = 0;
     this.isCompact = true;
@@ -109,7 +112,7 @@ export class JsonParser {
       case QUOTE:
         return this.#string();
       case OPEN_OBJECT:
-        return this.#object(owner.inner ??= new Name(""));
+        return this.#object(owner.inner ??= new Name());
       case OPEN_ARRAY:
         return this.#array(owner);
       case 0x74:
@@ -125,13 +128,8 @@ export class JsonParser {
 
   /** Moves past `word` if it comes next. */
   #skips(word: string): boolean {
-    const text = this.#text;
-    const from = this.#at;
-    if (from + word.length > text.length) return false;
-    for (let at = 0; at < word.length; at++) {
-      if (text.charCodeAt(from + at) !== word.charCodeAt(at)) return false;
-    }
-    this.#at = from + word.length;
+    if (!this.#text.startsWith(word, this.#at)) return false;
+    this.#at += word.length;
     return true;
   }
 
@@ -164,24 +162,23 @@ export class JsonParser {
     let name = start;
     for (let more = this.#opens(CLOSE_OBJECT); more; more = this.#continues(CLOSE_OBJECT)) {
       name = this.#nameAfter(name, fields);
-      if (this.#peek() !== COLON) this.#refuse();
-      this.#at++;
       setField(fields, name.text, this.#value(name));
     }
     return fields;
   }
 
+  /** Reads the name of a member, and its colon. */
   #nameAfter(last: Name, fields: object): Name {
     if (this.#peek() !== QUOTE) this.#refuse();
-    const from = this.#at++;
     const { next } = last;
-    if (next !== null && this.#skips(next.text) && this.#skips('"')) return next;
-    this.#at = from;
-    const name = new Name(this.#string());
-    if (this.#isExact && Object.hasOwn(fields, name.text)) this.#refuse();
+    if (next !== null && this.#skips(next.token)) return next;
+    const from = this.#at;
+    const text = this.#string();
+    if (this.#peek() !== COLON || (this.#isExact && Object.hasOwn(fields, text))) this.#refuse();
+    const name = new Name(text, this.#text.slice(from, ++this.#at));
     this.#names++;
-    // A name with escapes cannot be compared with the text.
-    if (this.#at - from === name.text.length + 2) last.next = name;
+    // Skipping a token with escapes or white space would leave `isCompact` set.
+    if (name.token.length === text.length + 3) last.next = name;
     return name;
   }
 

@@ -2,7 +2,8 @@
 
 import assert from "node:assert/strict";
 import { jsonSerde, storedSerde } from "../../../../src/common/serdes/serde.ts";
-import { bytesOfNumber, partOf, textOfBytes } from "../../../../src/common/serdes/small_bytes.ts";
+import { partOf } from "../../../../src/common/core/bytes/buffers.ts";
+import { bytesOfNumber, textOfBytes } from "../../../../src/common/serdes/small_bytes.ts";
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });

@@ -4,8 +4,7 @@
  */
 
 import { Buffer } from "node:buffer";
-import { free } from "../../../core/bytes/buffers.ts";
-import { concatenate, encodeUtf8 } from "../../../core/bytes/bytes.ts";
+import { ByteWriter } from "../../../core/bytes/bytes.ts";
 import { fetchResponseOf, type HttpResponse, TextResponse } from "../../http_messages.ts";
 import type { Connection } from "../../network/network.ts";
 import { systemTimers } from "../system_time.ts";
@@ -42,7 +41,7 @@ const reasons: Readonly<Record<number, string>> = {
  * reports that within this many microtasks.
  */
 const MICROTASKS = 10;
-const LINE_END = encodeUtf8("\r\n");
+const MAX_SPARE_BYTES = 128 * 1024;
 const LAST_CHUNK = Buffer.from("0\r\n\r\n");
 
 /** The options of a response. */
@@ -168,8 +167,16 @@ function currentDate(): string {
   return lastDate.text;
 }
 
+/** The buffer of the last chunk that was sent. A new one for each chunk would cost more than sending it. */
+let spare: ByteWriter | null = null;
+
 async function writeChunk(connection: Connection, bytes: Uint8Array): Promise<void> {
-  const chunk = concatenate([encodeUtf8(`${bytes.length.toString(16)}\r\n`), bytes, LINE_END]);
-  await connection.write(chunk);
-  free(chunk);
+  const chunk = spare ?? new ByteWriter();
+  spare = null;
+  chunk.reset();
+  chunk.writeUtf8(`${bytes.length.toString(16)}\r\n`);
+  chunk.writeRaw(bytes);
+  chunk.writeUtf8("\r\n");
+  await connection.write(chunk.written);
+  if (chunk.capacity <= MAX_SPARE_BYTES) spare = chunk;
 }

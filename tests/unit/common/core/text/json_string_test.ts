@@ -35,7 +35,7 @@ Deno.test("texts of any length are written exactly, and bytes that are not UTF-8
   const piece = fc.oneof(
     {
       weight: 20,
-      arbitrary: fc.constantFrom(...'a~ "\\\n\0\x7f\x85ü€\u202e😀', "plain words ").map(encodeUtf8),
+      arbitrary: fc.constantFrom(...'a~ "\\\n\0\x7f\x85ü€\u202e😀', "plain words ".repeat(8)).map(encodeUtf8),
     },
     { weight: 1, arbitrary: fc.uint8Array({ maxLength: 2 }) },
   );
