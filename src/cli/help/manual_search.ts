@@ -1,5 +1,6 @@
 /** `sluice help WORDS`: prints the section of the manual that fits best, and lists the next ones. */
 
+import { memoized } from "../../common/core/collections/maps.ts";
 import { type ManualPage, readPage } from "../../manual/pages.ts";
 import { indexManual } from "../../manual/search.ts";
 import type { CliContext } from "../context.ts";
@@ -8,14 +9,18 @@ import { pageOptions } from "./print_help.ts";
 
 const OTHER_SECTIONS = 4;
 
+const searchOf = memoized(async (pages: readonly ManualPage[]) => {
+  const contents = await Promise.all(pages.map(async (page) => [page.name, await readPage(page)] as const));
+  return indexManual(new Map(contents));
+});
+
 /** If the first word names a page, its sections come first. Returns false, and prints nothing, if no section fits. */
 export async function printSearch(
   words: readonly string[],
   { pages, isPhrase }: { readonly pages: readonly ManualPage[]; readonly isPhrase: boolean },
   context: CliContext,
 ): Promise<boolean> {
-  const contents = await Promise.all(pages.map(async (page) => [page.name, await readPage(page)] as const));
-  const search = indexManual(new Map(contents));
+  const search = await searchOf(pages);
   const [first, ...rest] = words;
   const inPage = search(rest.join(" ")).filter(({ page }) => page === first);
   const named = inPage.filter(({ anchor }) => anchor === rest.join("-"));
