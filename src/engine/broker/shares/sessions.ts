@@ -3,9 +3,10 @@
  * broker. The member's records are released when its session ends. A lost connection also ends the session.
  */
 
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import type { Uuid } from "../../../common/core/ids.ts";
 import { FairSlots } from "../../../common/core/work/fair_slots.ts";
-import { configResourceKey, ConfigResourceType, type MetadataImage } from "../../../common/metadata/image.ts";
+import { configResourceKey, type MetadataImage } from "../../../common/metadata/image.ts";
 import { ErrorCode, type RequestError } from "../../../common/protocol/error_codes.ts";
 import type { ConnectionInfo } from "../../server/handlers.ts";
 import type { Partition } from "../replica/partition.ts";
@@ -199,7 +200,7 @@ export class ShareSessions {
     use: (share: LedShare) => T | Promise<T>,
   ): Promise<T | RequestError> {
     if (partition.settings.writeMode.isIncomplete) {
-      return { errorCode: ErrorCode.POLICY_VIOLATION, errorMessage: "the topic is being restored" };
+      return { errorCode: ErrorCode.POLICY_VIOLATION, errorMessage: partition.settings.writeMode.refusal };
     }
     const group = this.#group(groupId);
     group.visits++;
