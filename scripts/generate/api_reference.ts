@@ -1,6 +1,7 @@
 /** Generates the manual's table of Kafka APIs from the ApiVersions responses of a node. */
 
-import { alterConfigs, ResourceType } from "../../src/client/admin/configs.ts";
+import { alterConfigs } from "../../src/client/admin/configs.ts";
+import { ConfigResourceType } from "../../src/common/protocol/config_resources.ts";
 import type { Address } from "../../src/common/platform/network/network.ts";
 import { apiVersions } from "../../src/common/protocol/messages/18_api_versions.ts";
 import { pushTelemetry } from "../../src/common/protocol/messages/72_push_telemetry.ts";
@@ -46,7 +47,7 @@ async function advertisedAt(address: Address) {
 export async function apiReference(): Promise<Map<string, string>> {
   await using started = await startNode({ "listeners": "PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0" });
   using admin = clientOf([started.address]);
-  await alterConfigs(admin, { type: ResourceType.CLIENT_METRICS, name: "all" }, [{
+  await alterConfigs(admin, { type: ConfigResourceType.CLIENT_METRICS, name: "all" }, [{
     name: "metrics",
     value: "*",
   }]);

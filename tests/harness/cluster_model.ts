@@ -5,12 +5,13 @@
 
 import assert from "node:assert/strict";
 import * as fc from "fast-check";
+import { ConfigResourceType } from "../../src/common/protocol/config_resources.ts";
 import { ANY_ACL } from "../../src/tools/admin/access/resource.ts";
 import type { Change } from "../../src/tools/admin/change.ts";
 import { addAcls, listAcls, removeAcls } from "../../src/client/admin/access/acls.ts";
 import { alterQuota, listQuotas } from "../../src/client/admin/access/quotas.ts";
 import { deleteCredential, listUsers, setCredential } from "../../src/client/admin/access/users.ts";
-import { alterConfigs, describeConfigs, ResourceType } from "../../src/client/admin/configs.ts";
+import { alterConfigs, describeConfigs } from "../../src/client/admin/configs.ts";
 import { createTopics, deleteTopics, growTopic, listTopics } from "../../src/client/admin/topics.ts";
 import type { Cluster } from "../../src/client/cluster.ts";
 import * as names from "../../src/common/security/acl/names.ts";
@@ -131,9 +132,12 @@ export class ModelledCluster {
       );
     for (const { name, partitions } of await listTopics(cluster)) {
       if (!name.startsWith(this.#prefix)) continue;
-      put("topic", name, { partitions: `${partitions.length}`, ...await own(ResourceType.TOPIC, name) });
+      put("topic", name, {
+        partitions: `${partitions.length}`,
+        ...await own(ConfigResourceType.TOPIC, name),
+      });
     }
-    const group = await own(ResourceType.GROUP, `${this.#prefix}a`);
+    const group = await own(ConfigResourceType.GROUP, `${this.#prefix}a`);
     if (notEmpty(group)) put("group", `${this.#prefix}a`, group);
     for (const { entity, limits } of await listQuotas(cluster, [])) {
       const fields = Object.entries(limits).map(([name, value]) => [name, `${value}`]);
@@ -175,9 +179,10 @@ export class ModelledCluster {
       const partitions = Number(after["partitions"]);
       if (!before) await createTopics(cluster, [{ name, partitions, replicationFactor: 1, configs: [] }]);
       else if (before["partitions"] !== after["partitions"]) await growTopic(cluster, name, partitions);
-      await alterConfigs(cluster, { type: ResourceType.TOPIC, name }, changes);
-    } else if (kind === "group") await alterConfigs(cluster, { type: ResourceType.GROUP, name }, changes);
-    else if (kind === "quota") {
+      await alterConfigs(cluster, { type: ConfigResourceType.TOPIC, name }, changes);
+    } else if (kind === "group") {
+      await alterConfigs(cluster, { type: ConfigResourceType.GROUP, name }, changes);
+    } else if (kind === "quota") {
       const limits = new Map(changes.map(({ name, value }) => [name, value === null ? null : Number(value)]));
       await alterQuota(cluster, [{ entityType: "user", entityName: name }], limits);
     } else if (kind === "acl") {

@@ -1,12 +1,12 @@
 /** The requests that most tests need, over a {@link WireClient}; they throw when the broker refuses. */
 
+import { ConfigResourceType } from "../../src/common/protocol/config_resources.ts";
 import { ErrorCode, errorInfo } from "../../src/common/protocol/error_codes.ts";
 import { fetch } from "../../src/common/protocol/messages/01_fetch.ts";
 import { listOffsets } from "../../src/common/protocol/messages/02_list_offsets.ts";
 import { metadata } from "../../src/common/protocol/messages/03_metadata.ts";
 import { produce } from "../../src/common/protocol/messages/00_produce.ts";
 import { AlterOperation } from "../../src/common/config/changes/alter.ts";
-import { ConfigResourceType } from "../../src/common/metadata/image.ts";
 import { incrementalAlterConfigs } from "../../src/common/protocol/messages/44_incremental_alter_configs.ts";
 import { createTopics } from "../../src/common/protocol/messages/19_create_topics.ts";
 import type { Decoded } from "../../src/common/protocol/schema.ts";

@@ -5,7 +5,7 @@
  */
 
 import assert from "node:assert/strict";
-import { alterConfigs, describeConfigs, ResourceType } from "../../src/client/admin/configs.ts";
+import { alterConfigs, describeConfigs } from "../../src/client/admin/configs.ts";
 import { createMissingTopics, deleteTopics, listTopics } from "../../src/client/admin/topics.ts";
 import type { Cluster } from "../../src/client/cluster.ts";
 import { RangeReader } from "../../src/client/consumer/range_reader.ts";
@@ -14,6 +14,7 @@ import { CoordinatorClient } from "../../src/client/group/coordinator_client.ts"
 import { commitOffsets, fetchOffsets } from "../../src/client/group/group_offsets.ts";
 import { Producer } from "../../src/client/producer/producer.ts";
 import { ShareWorker } from "../../src/client/share/worker.ts";
+import { ConfigResourceType } from "../../src/common/protocol/config_resources.ts";
 import { InvariantError } from "../../src/common/core/assert.ts";
 import { encodeUtf8, textOf } from "../../src/common/core/bytes/bytes.ts";
 import { ErrorCode } from "../../src/common/protocol/error_codes.ts";
@@ -247,7 +248,7 @@ export class NamesakeModel implements Model {
       return false;
     }
     const { maxMessageBytes, written, committed } = state.topic;
-    const configs = await describeConfigs(cluster, { type: ResourceType.TOPIC, name: this.#name });
+    const configs = await describeConfigs(cluster, { type: ConfigResourceType.TOPIC, name: this.#name });
     assert.equal(configs.find(({ name }) => name === "max.message.bytes")?.value, maxMessageBytes);
     const numbers = await numbersIn(cluster, this.#name);
     assert.deepEqual(

@@ -14,6 +14,7 @@
  */
 
 import assert from "node:assert/strict";
+import { ConfigResourceType } from "../../src/common/protocol/config_resources.ts";
 import { createPoint } from "../../src/features/backup/create.ts";
 import type { Point } from "../../src/features/backup/point.ts";
 import { prune } from "../../src/features/backup/pruning.ts";
@@ -21,7 +22,6 @@ import { Repository } from "../../src/features/backup/repository.ts";
 import { pointSnapshot } from "../../src/features/backup/point_snapshot.ts";
 import { writeDirectory } from "../../src/features/restore/data_directory.ts";
 import { verify } from "../../src/features/backup/verify.ts";
-import { ResourceType } from "../../src/client/admin/configs.ts";
 import { createMissingTopics } from "../../src/client/admin/topics.ts";
 import { Cluster } from "../../src/client/cluster.ts";
 import { CoordinatorClient } from "../../src/client/group/coordinator_client.ts";
@@ -319,17 +319,17 @@ async function checkRestored(
 function newModels(): Record<string, Model> {
   return {
     clusterConfig: new ConfigModel(
-      { type: ResourceType.BROKER, name: "" },
+      { type: ConfigResourceType.BROKER, name: "" },
       "log.cleaner.io.buffer.size",
       524_288,
     ),
     topicConfig: new ConfigModel(
-      { type: ResourceType.TOPIC, name: "events" },
+      { type: ConfigResourceType.TOPIC, name: "events" },
       "max.message.bytes",
       1_048_588,
     ),
     groupConfig: new ConfigModel(
-      { type: ResourceType.GROUP, name: "a" },
+      { type: ConfigResourceType.GROUP, name: "a" },
       "consumer.session.timeout.ms",
       45_000,
     ),

@@ -1,9 +1,9 @@
 /** A replica of a compacted log copies it again only as the last resort, and gives up no record before it has the leader's. */
 
 import assert from "node:assert/strict";
+import { ConfigResourceType } from "../../src/common/protocol/config_resources.ts";
 import { reportedMissing } from "../../src/engine/broker/repair/corrupt_replicas.ts";
 import { batchAt } from "../../src/engine/broker/repair/other_replicas.ts";
-import { ConfigResourceType } from "../../src/common/metadata/image.ts";
 import { incrementalAlterConfigs } from "../../src/common/protocol/messages/44_incremental_alter_configs.ts";
 import { unlikeTables } from "../simulator/checks/table_likeness.ts";
 import { segmentFiles } from "../simulator/disk/segment_files.ts";

@@ -1,8 +1,9 @@
 /** Ordinary events cause no warning, and a message names the real cause. */
 
 import assert from "node:assert/strict";
-import { alterConfigs, ResourceType } from "../../src/client/admin/configs.ts";
+import { alterConfigs } from "../../src/client/admin/configs.ts";
 import { readmitNode, removeNode } from "../../src/client/admin/brokers.ts";
+import { ConfigResourceType } from "../../src/common/protocol/config_resources.ts";
 import { ZERO_UUID } from "../../src/common/core/bytes/uuid.ts";
 import { metadata } from "../../src/common/protocol/messages/03_metadata.ts";
 import { createTopics } from "../../src/common/protocol/messages/19_create_topics.ts";
@@ -48,7 +49,7 @@ Deno.test("a replica that has missed a retention deletion does not report a repa
   });
   const setRetention = (value: string | null) =>
     staged.withClient((cluster) =>
-      alterConfigs(cluster, { type: ResourceType.TOPIC, name: "t" }, [{ name: "retention.ms", value }])
+      alterConfigs(cluster, { type: ConfigResourceType.TOPIC, name: "t" }, [{ name: "retention.ms", value }])
     );
   await staged.start();
   await staged.createTopic("t", [1, 2], { "min.insync.replicas": "2" });

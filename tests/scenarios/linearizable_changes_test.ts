@@ -4,8 +4,8 @@
  */
 
 import assert from "node:assert/strict";
-import { ResourceType } from "../../src/client/admin/configs.ts";
 import { ClientConnection } from "../../src/client/connection/connection.ts";
+import { ConfigResourceType } from "../../src/common/protocol/config_resources.ts";
 import { ZERO_UUID } from "../../src/common/core/bytes/uuid.ts";
 import { Prng } from "../simulator/prng.ts";
 import { type MetadataImage, topicConfigs } from "../../src/common/metadata/image.ts";
@@ -25,7 +25,7 @@ type Change = (connection: ClientConnection) => Promise<((image: MetadataImage) 
 const setRetention = (value: string): Change => async (connection) => {
   const configs = [{ name: "retention.ms", configOperation: 0, value }];
   const { responses } = await connection.send(incrementalAlterConfigs, {
-    resources: [{ resourceType: ResourceType.TOPIC, resourceName: "t", configs }],
+    resources: [{ resourceType: ConfigResourceType.TOPIC, resourceName: "t", configs }],
     validateOnly: false,
   });
   if (responses[0]!.errorCode !== ErrorCode.NONE) return null;

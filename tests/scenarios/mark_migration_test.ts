@@ -1,7 +1,7 @@
 /** The marks of release 0.2.0, whose names make Kafka exit, leave the metadata logs of all nodes. */
 
 import assert from "node:assert/strict";
-import { ConfigResourceType } from "../../src/common/metadata/image.ts";
+import { ConfigResourceType } from "../../src/common/protocol/config_resources.ts";
 import { hasMark } from "../../src/common/metadata/replication_marks.ts";
 import type { SimNode } from "../simulator/cluster/sim_node.ts";
 import { BOTH, StagedCluster } from "./staged_cluster.ts";

@@ -1,6 +1,7 @@
 /** A mirror passes `verify` and `promote` only if nothing is missing, and a fault of the source affects only its part. */
 
 import assert from "node:assert/strict";
+import { ConfigResourceType } from "../../src/common/protocol/config_resources.ts";
 import { alterMirror, pauseMirror, resumeMirror } from "../../src/tools/admin/mirrors/change.ts";
 import { promoteMirror } from "../../src/tools/admin/mirrors/promote.ts";
 import { compareMirror, verifyMirror } from "../../src/tools/admin/mirrors/verify.ts";
@@ -11,7 +12,6 @@ import { GroupAdmin } from "../../src/client/group/group_admin.ts";
 import { Producer } from "../../src/client/producer/producer.ts";
 import { storeRecords } from "../../src/client/producer/store_records.ts";
 import { TransactionalProducer } from "../../src/client/transactions/transactional_producer.ts";
-import { ConfigResourceType } from "../../src/common/metadata/image.ts";
 import { createPartitions } from "../../src/common/protocol/messages/37_create_partitions.ts";
 import { uncleanMark } from "../../src/engine/broker/replica/unclean_election.ts";
 import { mirrorClientId } from "../../src/common/metadata/mirrors.ts";

@@ -2,12 +2,13 @@
 
 import assert from "node:assert/strict";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
+import { ConfigResourceType } from "../../src/common/protocol/config_resources.ts";
 import { checkCluster } from "../../src/tools/admin/health/operations.ts";
 import { pauseMirror, resumeMirror } from "../../src/tools/admin/mirrors/change.ts";
 import { deleteMirror, promoteMirror } from "../../src/tools/admin/mirrors/promote.ts";
 import { verifyMirror } from "../../src/tools/admin/mirrors/verify.ts";
 import { changesIn } from "../../src/tools/admin/plan.ts";
-import { alterConfigs, ResourceType, topicConfigValue } from "../../src/client/admin/configs.ts";
+import { alterConfigs, topicConfigValue } from "../../src/client/admin/configs.ts";
 import { deleteTopics, growTopic, trimPartitions } from "../../src/client/admin/topics.ts";
 import { TransactionalProducer } from "../../src/client/transactions/transactional_producer.ts";
 import { OFFSETS_TOPIC } from "../../src/common/core/topic_names.ts";
@@ -39,12 +40,12 @@ mirrorTest(
   "a mirror copies new source topics, partitions and config changes, but keeps a config that was set locally",
   async (lab) => {
     const { source, target } = lab;
-    const resource = { type: ResourceType.TOPIC, name: "orders" };
+    const resource = { type: ConfigResourceType.TOPIC, name: "orders" };
     const valueOf = (name: string) => topicConfigValue(target.client, "orders", name);
     await alterConfigs(source.client, resource, [{ name: "retention.ms", value: "-1" }]);
     await lab.eventually(async () => assert.equal(await valueOf("retention.ms"), "-1"));
     await alterConfigs(target.client, resource, [{ name: "retention.ms", value: "86400000" }]);
-    await alterConfigs(source.client, { type: ResourceType.BROKER, name: "" }, [{
+    await alterConfigs(source.client, { type: ConfigResourceType.BROKER, name: "" }, [{
       name: "message.max.bytes",
       value: "5000000",
     }]);
@@ -66,7 +67,7 @@ mirrorTest(
 mirrorTest("a mirror obeys the topic policies of its cluster, and its status names the rule", async (lab) => {
   const { source, target } = lab;
   const setPolicy = (value: string | null) =>
-    alterConfigs(target.client, { type: ResourceType.BROKER, name: "" }, [{
+    alterConfigs(target.client, { type: ConfigResourceType.BROKER, name: "" }, [{
       name: "topic.policy.ord",
       value,
     }]);
@@ -76,7 +77,7 @@ mirrorTest("a mirror obeys the topic policies of its cluster, and its status nam
   await growTopic(source.client, "orders", 3);
   await untilProblem(lab, /"orders".*max\.partitions=2/);
   const unlimited = [{ name: "retention.ms", value: "-1" }];
-  await alterConfigs(source.client, { type: ResourceType.TOPIC, name: "orders" }, unlimited);
+  await alterConfigs(source.client, { type: ConfigResourceType.TOPIC, name: "orders" }, unlimited);
   await untilProblem(lab, /"orders".*retention\.ms=\.\.7d/);
   await setPolicy(null);
   await lab.eventually(async () =>
@@ -336,7 +337,7 @@ for (
   });
 
   mirrorTest(`the status shows a failed renewal of offsets while the source ${fault}`, async (lab) => {
-    const resource = { type: ResourceType.TOPIC, name: OFFSETS_TOPIC };
+    const resource = { type: ConfigResourceType.TOPIC, name: OFFSETS_TOPIC };
     const limitCommits = (value: string) =>
       alterConfigs(lab.target.client, resource, [{ name: "max.message.bytes", value }]);
     const failure = /group "billing": the copied offsets may expire, because they cannot be renewed/;

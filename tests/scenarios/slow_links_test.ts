@@ -5,11 +5,12 @@ import { Cluster } from "../../src/client/cluster.ts";
 import { Fetcher } from "../../src/client/consumer/fetcher.ts";
 import type { DeliveryReport, ProducerOptions } from "../../src/client/producer/options.ts";
 import { Producer } from "../../src/client/producer/producer.ts";
+import { ConfigResourceType } from "../../src/common/protocol/config_resources.ts";
 import { silentLogger } from "../../src/common/core/logger.ts";
 import { soundLink } from "../simulator/network/link.ts";
 import { BOTH, StagedCluster } from "./staged_cluster.ts";
 import { ShareWorker } from "../../src/client/share/worker.ts";
-import { alterConfigs, ResourceType } from "../../src/client/admin/configs.ts";
+import { alterConfigs } from "../../src/client/admin/configs.ts";
 
 const CLIENT = "10.0.9.1";
 const BYTES_PER_US = 0.125;
@@ -164,7 +165,7 @@ Deno.test("slow link: a worker fetches no more jobs than arrive before their loc
   const { slowDown, produce, mustCarry, client, warnings } = await start(1);
   await mustCarry(6e6, produce(6e6));
   const fromStart = [{ name: "share.auto.offset.reset", value: "earliest" }];
-  await mustCarry(1e6, alterConfigs(client, { type: ResourceType.GROUP, name: "workers" }, fromStart));
+  await mustCarry(1e6, alterConfigs(client, { type: ConfigResourceType.GROUP, name: "workers" }, fromStart));
   slowDown(CLIENT);
   const offsets: number[] = [];
   const worker = new ShareWorker(client, {

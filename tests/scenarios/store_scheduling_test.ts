@@ -1,7 +1,8 @@
 /** Uploads, removals and searches take turns in a slow bucket, and none of them stops the others. */
 
 import assert from "node:assert/strict";
-import { alterConfigs, ResourceType } from "../../src/client/admin/configs.ts";
+import { alterConfigs } from "../../src/client/admin/configs.ts";
+import { ConfigResourceType } from "../../src/common/protocol/config_resources.ts";
 import { ErrorCode } from "../../src/common/protocol/error_codes.ts";
 import { listOffsets } from "../../src/common/protocol/messages/02_list_offsets.ts";
 import { deleteRecords } from "../../src/common/protocol/messages/21_delete_records.ts";
@@ -30,7 +31,9 @@ const ascending = (length: number) => Array.from({ length }, (_, at) => 1_000 + 
 
 function setConfigs(staged: StagedCluster, name: string, configs: Record<string, string>) {
   const changes = Object.entries(configs).map(([name, value]) => ({ name, value }));
-  return staged.withClient((cluster) => alterConfigs(cluster, { type: ResourceType.TOPIC, name }, changes));
+  return staged.withClient((cluster) =>
+    alterConfigs(cluster, { type: ConfigResourceType.TOPIC, name }, changes)
+  );
 }
 
 function untilOffloaded(staged: StagedCluster, topic: string): Promise<void> {

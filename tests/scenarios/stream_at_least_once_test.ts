@@ -2,7 +2,8 @@
 
 import assert from "node:assert/strict";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
-import { alterConfigs, ResourceType } from "../../src/client/admin/configs.ts";
+import { alterConfigs } from "../../src/client/admin/configs.ts";
+import { ConfigResourceType } from "../../src/common/protocol/config_resources.ts";
 import { encodeUtf8, textOf } from "../../src/common/core/bytes/bytes.ts";
 import { declared } from "../../src/stream/graph/application.ts";
 import { topologyOf } from "../../src/stream/graph/subtopologies.ts";
@@ -18,7 +19,7 @@ Deno.test("a record whose output the sink topic rejects is not counted twice aft
   const options = { topology, guarantee: "at-least-once" } as const;
   const lab = new StreamLab(realHost, 1);
   const limitSink = async (value: string) => {
-    await alterConfigs(lab.client, { type: ResourceType.TOPIC, name: "out" }, [{
+    await alterConfigs(lab.client, { type: ConfigResourceType.TOPIC, name: "out" }, [{
       name: "max.message.bytes",
       value,
     }]);
@@ -71,7 +72,7 @@ Deno.test("a result that passes through two stores is not lost when one of their
       .find((topic) => refused.test(topic))!;
     const lab = new StreamLab(realHost, 1);
     const limit = async (value: string) => {
-      await alterConfigs(lab.client, { type: ResourceType.TOPIC, name: changelog }, [{
+      await alterConfigs(lab.client, { type: ConfigResourceType.TOPIC, name: changelog }, [{
         name: "max.message.bytes",
         value,
       }]);

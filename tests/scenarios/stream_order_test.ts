@@ -2,9 +2,10 @@
 
 import assert from "node:assert/strict";
 import { realHost } from "../../scripts/simulation/simulation_host.ts";
-import { alterConfigs, ResourceType, topicConfigValues } from "../../src/client/admin/configs.ts";
+import { alterConfigs, topicConfigValues } from "../../src/client/admin/configs.ts";
 import { deleteTopics, growTopic } from "../../src/client/admin/topics.ts";
 import { TransactionalProducer } from "../../src/client/transactions/transactional_producer.ts";
+import { ConfigResourceType } from "../../src/common/protocol/config_resources.ts";
 import { encodeUtf8, textOf } from "../../src/common/core/bytes/bytes.ts";
 import { declared } from "../../src/stream/graph/application.ts";
 import { topologyOf } from "../../src/stream/graph/subtopologies.ts";
@@ -204,7 +205,7 @@ test(
   () => stream("a").groupByKey().window("1h").count().toStream((_, { key }) => key).to("out"),
   async ({ lab, produce, start, results }) => {
     await lab.createTopics([CHANGELOG], 3);
-    await alterConfigs(lab.client, { type: ResourceType.TOPIC, name: CHANGELOG }, [
+    await alterConfigs(lab.client, { type: ConfigResourceType.TOPIC, name: CHANGELOG }, [
       { name: "cleanup.policy", value: "compact,delete" },
       { name: "retention.ms", value: String(25 * HOUR_MS) },
     ]);

@@ -1,7 +1,8 @@
 /** Each limit in bytes per second makes its work take about as long as the rate implies. */
 
 import assert from "node:assert/strict";
-import { alterConfigs, ResourceType } from "../../src/client/admin/configs.ts";
+import { alterConfigs } from "../../src/client/admin/configs.ts";
+import { ConfigResourceType } from "../../src/common/protocol/config_resources.ts";
 import { produce } from "../../src/common/protocol/messages/00_produce.ts";
 import { alterReplicaLogDirs } from "../../src/common/protocol/messages/34_alter_replica_log_dirs.ts";
 import { alterPartitionReassignments } from "../../src/common/protocol/messages/45_alter_partition_reassignments.ts";
@@ -55,7 +56,7 @@ async function assertThrottled(
 
 function setTopicConfig(staged: StagedCluster, name: string, value: string) {
   return staged.withClient((cluster) =>
-    alterConfigs(cluster, { type: ResourceType.TOPIC, name: "t" }, [{ name, value }])
+    alterConfigs(cluster, { type: ConfigResourceType.TOPIC, name: "t" }, [{ name, value }])
   );
 }
 

@@ -1,8 +1,8 @@
 /** Batches with wrong offsets stay in their file. Their loss is reported and ended like one that has a placeholder. */
 
 import assert from "node:assert/strict";
+import { ConfigResourceType } from "../../src/common/protocol/config_resources.ts";
 import { reportedMissing } from "../../src/engine/broker/repair/corrupt_replicas.ts";
-import { ConfigResourceType } from "../../src/common/metadata/image.ts";
 import { incrementalAlterConfigs } from "../../src/common/protocol/messages/44_incremental_alter_configs.ts";
 import { alterPartitionReassignments } from "../../src/common/protocol/messages/45_alter_partition_reassignments.ts";
 import { place } from "../simulator/disk/copies.ts";

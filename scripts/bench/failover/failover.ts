@@ -13,7 +13,8 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { describeQuorum } from "../../../src/client/admin/quorum.ts";
-import { alterConfigs, ResourceType } from "../../../src/client/admin/configs.ts";
+import { alterConfigs } from "../../../src/client/admin/configs.ts";
+import { ConfigResourceType } from "../../../src/common/protocol/config_resources.ts";
 import { NetworkLab } from "../../../tests/chaos/namespaces.ts";
 import { eventually } from "../../../tests/harness/eventually.ts";
 import { startCluster, type TestCluster } from "../../../tests/harness/broker.ts";
@@ -155,7 +156,9 @@ async function loseController(nodes: TestCluster): Promise<number> {
   const survivor = nodes.client(reachable(nodes));
   const ms = await outage(startMs, async () => {
     const change = { name: "retention.ms", value: String(1_000_000 + Math.floor(startMs)) };
-    const { errorCode } = await alterConfigs(survivor, { type: ResourceType.TOPIC, name: topic }, [change]);
+    const { errorCode } = await alterConfigs(survivor, { type: ConfigResourceType.TOPIC, name: topic }, [
+      change,
+    ]);
     return errorCode === 0;
   });
   await heal(nodes, controller);

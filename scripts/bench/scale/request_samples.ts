@@ -3,7 +3,7 @@
  * Each one first creates the member, transaction or session that it needs.
  */
 
-import { ConfigResourceType } from "../../../src/common/metadata/image.ts";
+import { ConfigResourceType } from "../../../src/common/protocol/config_resources.ts";
 import { TopicPermission } from "../../../src/common/security/acl/permissions.ts";
 import { aclsOf } from "../../../tests/harness/permissions/grants.ts";
 import { StreamThread, topologyOf } from "../../../tests/harness/streams_groups/thread.ts";

@@ -2,6 +2,7 @@
  * Admin requests about single nodes: cordon a broker, verify its id, remove a node from the cluster, and readmit it.
  */
 
+import { ConfigResourceType } from "../../common/protocol/config_resources.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { describeConfigs as describeConfigsApi } from "../../common/protocol/messages/32_describe_configs.ts";
 import { unregisterBroker as unregisterApi } from "../../common/protocol/messages/64_unregister_broker.ts";
@@ -9,7 +10,7 @@ import type { Cluster } from "../cluster.ts";
 import { isConnectionError } from "../errors.ts";
 import { callController, type Outcome } from "./call.ts";
 import { type BrokerDescription } from "./cluster.ts";
-import { alterConfigs, brokerConfigValue, ResourceType } from "./configs.ts";
+import { alterConfigs, brokerConfigValue } from "./configs.ts";
 
 /** The config with the log directories of a broker that take no new replicas; "*" stands for all. */
 export const CORDON = "cordoned.log.dirs";
@@ -20,7 +21,7 @@ const REMOVED = "cluster.removed";
  * Cordons or uncordons a broker (KIP-1066). A cordoned broker gets no new replicas, but keeps its existing replicas.
  */
 export function cordonBroker(cluster: Cluster, brokerId: number, isCordoned: boolean): Promise<Outcome> {
-  const broker = { type: ResourceType.BROKER, name: String(brokerId) };
+  const broker = { type: ConfigResourceType.BROKER, name: String(brokerId) };
   return alterConfigs(cluster, broker, [{ name: CORDON, value: isCordoned ? "*" : null }]);
 }
 
@@ -31,7 +32,7 @@ export function cordonBroker(cluster: Cluster, brokerId: number, isCordoned: boo
  * Returns null if the result is unknown, for example because the client may not read configs.
  */
 export async function isItself(cluster: Pick<Cluster, "send">, brokerId: number): Promise<boolean | null> {
-  const resource = { resourceType: ResourceType.BROKER, resourceName: String(brokerId) };
+  const resource = { resourceType: ConfigResourceType.BROKER, resourceName: String(brokerId) };
   const { results } = await cluster.send(brokerId, describeConfigsApi, {
     resources: [{ ...resource, configurationKeys: ["node.id"] }],
   });
@@ -68,6 +69,6 @@ export async function removeNode(cluster: Cluster, brokerId: number): Promise<Ou
 
 /** Allows a removed node to register with the cluster again. */
 export function readmitNode(cluster: Cluster, id: number): Promise<Outcome> {
-  const resource = { type: ResourceType.BROKER, name: String(id) };
+  const resource = { type: ConfigResourceType.BROKER, name: String(id) };
   return alterConfigs(cluster, resource, [{ name: REMOVED, value: null }], { byController: true });
 }

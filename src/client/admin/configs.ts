@@ -1,5 +1,6 @@
 /** Reads and changes the configs of topics, brokers, broker loggers, groups and client metrics. */
 
+import { ConfigResourceType } from "../../common/protocol/config_resources.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { describeConfigs as describeConfigsApi } from "../../common/protocol/messages/32_describe_configs.ts";
 import { incrementalAlterConfigs as alterConfigsApi } from "../../common/protocol/messages/44_incremental_alter_configs.ts";
@@ -9,9 +10,6 @@ import { BrokerError, isConnectionError, mustSucceed, NotServedError } from "../
 import { featureLevel } from "../features.ts";
 import { callController, type Outcome } from "./call.ts";
 
-/** The types of resources with configs, with Kafka's numbers. */
-export const ResourceType = { TOPIC: 2, BROKER: 4, BROKER_LOGGER: 8, CLIENT_METRICS: 16, GROUP: 32 } as const;
-
 export interface ConfigResource {
   readonly type: number;
   /** The name of the resource. For a broker, this is its id as a string. */
@@ -20,14 +18,14 @@ export interface ConfigResource {
 
 /** Whether the resource belongs to one broker; requests about it go to that broker. */
 function isOfOneBroker({ type, name }: ConfigResource): boolean {
-  return type === ResourceType.BROKER_LOGGER || (type === ResourceType.BROKER && name !== "");
+  return type === ConfigResourceType.BROKER_LOGGER || (type === ConfigResourceType.BROKER && name !== "");
 }
 
 /** Formats a resource for use in a message, such as `topic "orders"` or `broker 1`. */
 export function resourceText({ type, name }: ConfigResource): string {
-  if (type === ResourceType.TOPIC) return `topic "${name}"`;
-  if (type === ResourceType.GROUP) return `group "${name}"`;
-  if (type === ResourceType.CLIENT_METRICS) return `client metrics "${name}"`;
+  if (type === ConfigResourceType.TOPIC) return `topic "${name}"`;
+  if (type === ConfigResourceType.GROUP) return `group "${name}"`;
+  if (type === ConfigResourceType.CLIENT_METRICS) return `client metrics "${name}"`;
   return name === "" ? "all brokers" : `broker ${name}`;
 }
 
@@ -118,7 +116,7 @@ export async function groupsWithConfigs(
   const connection = await cluster.connectionTo(brokerId);
   if ((connection.versionsOf(listConfigResources)?.max ?? 0) < 1) return null;
   const response = await connection.send(listConfigResources, {
-    resourceTypes: [ResourceType.GROUP],
+    resourceTypes: [ConfigResourceType.GROUP],
     onlyVisibleGroups,
   });
   mustSucceed("cannot list the groups with configs", response);
@@ -138,7 +136,7 @@ export async function topicConfigValues(
   if (topics.length === 0) return values;
   const response = await cluster.sendToAny(describeConfigsApi, {
     resources: topics.map((resourceName) => ({
-      resourceType: ResourceType.TOPIC,
+      resourceType: ConfigResourceType.TOPIC,
       resourceName,
       configurationKeys: [config],
     })),
@@ -158,7 +156,7 @@ export async function topicsWithAutomaticFactor(
   if (topics.length === 0) return new Set();
   const { results } = await cluster.sendToAny(describeConfigsApi, {
     resources: topics.map((resourceName) => ({
-      resourceType: ResourceType.TOPIC,
+      resourceType: ConfigResourceType.TOPIC,
       resourceName,
       configurationKeys: ["min.insync.replicas"],
     })),
@@ -175,7 +173,7 @@ export async function topicConfigsOn(
   const configurationKeys = [...names];
   const { results } = await cluster.send(brokerId, describeConfigsApi, {
     resources: topics.map((resourceName) => ({
-      resourceType: ResourceType.TOPIC,
+      resourceType: ConfigResourceType.TOPIC,
       resourceName,
       configurationKeys,
     })),
@@ -206,7 +204,7 @@ export async function brokerConfigValue(
 ): Promise<string | null> {
   const { results } = await cluster.send(brokerId, describeConfigsApi, {
     resources: [{
-      resourceType: ResourceType.BROKER,
+      resourceType: ConfigResourceType.BROKER,
       resourceName: String(brokerId),
       configurationKeys: [config],
     }],
@@ -280,7 +278,7 @@ async function mustSupportConfigs(
   type: number,
   { errorCode }: { readonly errorCode: number },
 ): Promise<void> {
-  if (type !== ResourceType.GROUP || errorCode !== ErrorCode.INVALID_REQUEST) return;
+  if (type !== ConfigResourceType.GROUP || errorCode !== ErrorCode.INVALID_REQUEST) return;
   if (await featureLevel(cluster, "group.version") > 0) return;
   throw new BrokerError("cannot use group configs", errorCode, "they need Kafka 4.0 or later");
 }

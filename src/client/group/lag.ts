@@ -1,11 +1,12 @@
 /** The lag of a group: how far it is behind the ends of its partitions. */
 
+import { ConfigResourceType } from "../../common/protocol/config_resources.ts";
 import { lagAt } from "../../common/core/lag.ts";
 import type { Long } from "../../common/core/bytes/long.ts";
 import { runSteps } from "../../common/core/work/runner.ts";
 import { mapSteps } from "../../common/core/work/steps.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
-import { describeConfigs, ResourceType } from "../admin/configs.ts";
+import { describeConfigs } from "../admin/configs.ts";
 import type { Cluster } from "../cluster.ts";
 import { BrokerError, isConnectionError, UnreachableError } from "../errors.ts";
 import { comparePlaces, type TopicPartition } from "../leaders.ts";
@@ -163,7 +164,7 @@ async function withUnseen(
     partitions.map(({ partitionIndex }) => ({ topic: name!, partition: partitionIndex }))
   ).filter((place) => !seen.has(keyOf(place)));
   if (unseen.length === 0) return [...committed];
-  const configs = await describeConfigs(cluster, { type: ResourceType.GROUP, name: groupId }).catch(
+  const configs = await describeConfigs(cluster, { type: ConfigResourceType.GROUP, name: groupId }).catch(
     (error) => {
       if (error instanceof BrokerError && error.code === ErrorCode.GROUP_AUTHORIZATION_FAILED) return [];
       throw error;

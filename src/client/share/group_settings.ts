@@ -6,18 +6,13 @@
  * ("letter"). The dead-letter topic is created here.
  */
 
+import { ConfigResourceType } from "../../common/protocol/config_resources.ts";
 import { DeadLetterConfig, DELAYED_DELIVERY } from "../../common/core/dead_letters.ts";
 import { Retries } from "../../common/platform/time/retries.ts";
 import { ErrorCode } from "../../common/protocol/error_codes.ts";
 import { describeConfigs as describeConfigsApi } from "../../common/protocol/messages/32_describe_configs.ts";
 import { shareGroupDescribe } from "../../common/protocol/messages/77_share_group_describe.ts";
-import {
-  alterConfigs,
-  type ConfigChange,
-  describeConfigs,
-  ResourceType,
-  topicConfigValue,
-} from "../admin/configs.ts";
+import { alterConfigs, type ConfigChange, describeConfigs, topicConfigValue } from "../admin/configs.ts";
 import type { Cluster } from "../cluster.ts";
 import { BrokerError, isConnectionError, mustSucceed } from "../errors.ts";
 import { featureLevel } from "../features.ts";
@@ -223,7 +218,7 @@ export class GroupSettings {
   }
 
   get #resource() {
-    return { type: ResourceType.GROUP, name: this.#groupId };
+    return { type: ConfigResourceType.GROUP, name: this.#groupId };
   }
 
   /**
@@ -233,7 +228,11 @@ export class GroupSettings {
   async #awaitConfigs(brokerId: number, changes: readonly ConfigChange[]): Promise<void> {
     const retries = new Retries(this.#cluster.options, { timeoutMs: CONFIG_WAIT_MS });
     const configurationKeys = changes.map(({ name }) => name);
-    const resources = [{ resourceType: ResourceType.GROUP, resourceName: this.#groupId, configurationKeys }];
+    const resources = [{
+      resourceType: ConfigResourceType.GROUP,
+      resourceName: this.#groupId,
+      configurationKeys,
+    }];
     try {
       do {
         const { results } = await this.#cluster.send(brokerId, describeConfigsApi, { resources });

@@ -1,6 +1,7 @@
 /** Prepares the metadata for DescribeConfigs, which shows the values of automatic replication as defaults. */
 
-import { ConfigResourceType, configsOf, type MetadataImage } from "./image.ts";
+import { ConfigResourceType } from "../protocol/config_resources.ts";
+import { configsOf, type MetadataImage } from "./image.ts";
 import { type Neighbourhood, replicaPlaces } from "./machines.ts";
 import {
   AUTOMATIC_MIN_ISR,

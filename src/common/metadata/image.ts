@@ -4,6 +4,7 @@
  * previous one.
  */
 
+import { ConfigResourceType } from "../protocol/config_resources.ts";
 import { type LeaderEpoch, NO_EPOCH, NO_NODE, type NodeId, type Offset, type Uuid } from "../core/ids.ts";
 import { type FeatureRange, METADATA_VERSION, MetadataVersion } from "./features.ts";
 import { PersistentMap } from "./persistent_map.ts";
@@ -124,15 +125,6 @@ export interface TopicsImage {
   readonly byName: PersistentMap<string, TopicImage>;
   readonly byId: PersistentMap<Uuid, TopicImage>;
 }
-
-/** The numeric codes of resource types. Kafka uses them in ConfigRecord and in requests such as DescribeConfigs. */
-export const ConfigResourceType = {
-  TOPIC: 2,
-  BROKER: 4,
-  BROKER_LOGGER: 8,
-  CLIENT_METRICS: 16,
-  GROUP: 32,
-} as const;
 
 export interface ConfigResource {
   /** One of {@link ConfigResourceType}. */

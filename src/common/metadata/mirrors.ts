@@ -6,8 +6,9 @@
  * such configs, clients can neither read nor change them, and backups leave them out.
  */
 
+import { ConfigResourceType } from "../protocol/config_resources.ts";
 import { matchesWildcard } from "../core/text/wildcards.ts";
-import { brokerConfigs, type ConfigResource, ConfigResourceType, type MetadataImage } from "./image.ts";
+import { brokerConfigs, type ConfigResource, type MetadataImage } from "./image.ts";
 import type { MetadataRecordDraft } from "./record_codec.ts";
 
 const RESOURCE = -2;

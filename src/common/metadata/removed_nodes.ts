@@ -6,7 +6,8 @@
  * unknown configs.
  */
 
-import { brokerConfigs, ConfigResourceType, type MetadataImage } from "./image.ts";
+import { ConfigResourceType } from "../protocol/config_resources.ts";
+import { brokerConfigs, type MetadataImage } from "./image.ts";
 import type { MetadataRecordDraft } from "./record_codec.ts";
 
 const REMOVED = "cluster.removed";

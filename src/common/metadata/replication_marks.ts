@@ -4,10 +4,10 @@
  * preserves but ignores. Kafka parses the name of such a resource as an integer, and exits if that fails.
  */
 
+import { ConfigResourceType } from "../protocol/config_resources.ts";
 import type { Uuid } from "../core/ids.ts";
 import {
   type ConfigResource,
-  ConfigResourceType,
   configsOf,
   type MetadataImage,
   parseConfigResourceKey,

@@ -3,8 +3,9 @@
  * preserves such configs but ignores them, and clients cannot change them.
  */
 
+import { ConfigResourceType } from "../protocol/config_resources.ts";
 import { memoized } from "../core/collections/maps.ts";
-import { brokerConfigs, ConfigResourceType, type MetadataImage } from "./image.ts";
+import { brokerConfigs, type MetadataImage } from "./image.ts";
 import type { MetadataRecordDraft } from "./record_codec.ts";
 
 const RESOURCE = -1;

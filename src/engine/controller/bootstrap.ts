@@ -1,13 +1,9 @@
 /** The first records of a new cluster: its initial feature levels and users, as Kafka's format step writes them, and those of a restored cluster. */
 
+import { ConfigResourceType } from "../../common/protocol/config_resources.ts";
 import { BOOTSTRAP_SNAPSHOT } from "../log/files/file_names.ts";
 import { BOOTSTRAP_FEATURES, ELIGIBLE_LEADER_REPLICAS_VERSION } from "../../common/metadata/features.ts";
-import {
-  brokerConfigs,
-  ConfigResourceType,
-  emptyImage,
-  type MetadataImage,
-} from "../../common/metadata/image.ts";
+import { brokerConfigs, emptyImage, type MetadataImage } from "../../common/metadata/image.ts";
 import { decodeMetadataRecord, type MetadataRecordDraft } from "../../common/metadata/record_codec.ts";
 import { featureRecords } from "../../common/metadata/replay/image_snapshot.ts";
 import type { BrokerConfig } from "../../common/config/broker_config.ts";

@@ -19,6 +19,7 @@ import {
 import { isSensitiveBrokerConfig } from "../../common/config/changes/describe.ts";
 import { STATE_TOPICS, stateTopicProblem, withStateKept } from "../../common/config/changes/state_topics.ts";
 import { policiesProblem } from "../../common/config/changes/topic_policy.ts";
+import { ConfigResourceType } from "../../common/protocol/config_resources.ts";
 import { fitsString, MAX_STRING_BYTES } from "../../common/core/bytes/bytes.ts";
 import { DeadLetterConfig } from "../../common/core/dead_letters.ts";
 import type { NodeId } from "../../common/core/ids.ts";
@@ -27,7 +28,6 @@ import {
   brokerConfigs,
   type ConfigResource,
   configResourceKey,
-  ConfigResourceType,
   configsOf,
   type MetadataImage,
   parseConfigResourceKey,

@@ -1,16 +1,13 @@
 /** Reads what a restore point has besides records: the configs of the cluster, topics and groups, ACLs, quotas and users. */
 
+import { ConfigResourceType } from "../../common/protocol/config_resources.ts";
 import { isCopiedBy } from "../../common/config/table.ts";
 import { ANY_ACL } from "../../tools/admin/access/resource.ts";
 import { ownConfigs } from "../../tools/admin/cluster_file/configs.ts";
 import { listAcls } from "../../client/admin/access/acls.ts";
 import { listQuotas } from "../../client/admin/access/quotas.ts";
 import { listUsers } from "../../client/admin/access/users.ts";
-import {
-  describeConfigs as describeResource,
-  groupsWithConfigs,
-  ResourceType,
-} from "../../client/admin/configs.ts";
+import { describeConfigs as describeResource, groupsWithConfigs } from "../../client/admin/configs.ts";
 import type { Cluster, TopicMetadata } from "../../client/cluster.ts";
 import { BrokerError, mustSucceed, NotServedError } from "../../client/errors.ts";
 import { BrokerConfig } from "../../common/config/broker_config.ts";
@@ -45,7 +42,7 @@ export async function readTopicSettings(
     const some = topics.slice(at, at + TOPICS_PER_REQUEST);
     const { results } = await cluster.sendToAny(describeConfigs, {
       resources: some.map(({ name }) => ({
-        resourceType: ResourceType.TOPIC,
+        resourceType: ConfigResourceType.TOPIC,
         resourceName: name,
         configurationKeys: null,
       })),
@@ -112,7 +109,7 @@ export function unreadable(part: Part, reason: string): CommandError {
 }
 
 async function readClusterConfigs(cluster: Cluster): Promise<SavedClusterConfigs> {
-  const entries = (await ownConfigs(cluster, { type: ResourceType.BROKER, name: "" }))
+  const entries = (await ownConfigs(cluster, { type: ConfigResourceType.BROKER, name: "" }))
     .filter(({ name }) => isCopiedBy("clone", name));
   const configs = Object.fromEntries(
     entries.flatMap(({ name, value }) => value === null ? [] : [[name, value]]),
@@ -130,7 +127,7 @@ async function isMinIsrInherited(cluster: Cluster): Promise<boolean> {
   const [brokerId = -1] = cluster.brokers.keys();
   const entries = await describeResource(
     cluster,
-    { type: ResourceType.BROKER, name: String(brokerId) },
+    { type: ConfigResourceType.BROKER, name: String(brokerId) },
     { synonyms: true },
   );
   const entryOf = (config: string) => entries.find(({ name }) => name === config);
@@ -147,7 +144,7 @@ async function isMinIsrInherited(cluster: Cluster): Promise<boolean> {
 async function readGroupConfigs(cluster: Cluster): Promise<SavedSettings["groups"]> {
   // Brokers that cannot list these groups are older than share groups, whose configs matter here.
   return await mapConcurrently(await groupsWithConfigs(cluster) ?? [], async (name) => {
-    const entries = await ownConfigs(cluster, { type: ResourceType.GROUP, name });
+    const entries = await ownConfigs(cluster, { type: ConfigResourceType.GROUP, name });
     return { name, configs: Object.fromEntries(entries.map(({ name, value }) => [name, value ?? ""])) };
   });
 }

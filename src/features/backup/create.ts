@@ -6,13 +6,14 @@
  * before all others, so a point has whatever an application did before a commit that the point has.
  */
 
-import { alterConfigs, anyBrokerConfigValue, ResourceType } from "../../client/admin/configs.ts";
+import { alterConfigs, anyBrokerConfigValue } from "../../client/admin/configs.ts";
 import { listTopics } from "../../client/admin/topics.ts";
 import { listTransactions } from "../../client/admin/transactions.ts";
 import type { Cluster, TopicMetadata } from "../../client/cluster.ts";
 import { BrokerError, mustSucceed, NotServedError, partitionRefusal } from "../../client/errors.ts";
 import { EARLIEST, findOffsets, LATEST, offsetsOrRefusals } from "../../client/offsets.ts";
 import { isOutage } from "../../client/outlast.ts";
+import { ConfigResourceType } from "../../common/protocol/config_resources.ts";
 import { BackupConfig, MIN_DUE_MS } from "../../common/core/backups.ts";
 import { uuidFromRandom, ZERO_UUID } from "../../common/core/bytes/uuid.ts";
 import { CommandError } from "../../common/core/command_error.ts";
@@ -244,7 +245,7 @@ export async function reportPoint(
     ...isComplete ? [{ name: BackupConfig.lastMs, value: String(timeMs) }] : [],
     { name: BackupConfig.dueMs, value: String(timeMs + allowedMs) },
   ];
-  const outcome = await alterConfigs(cluster, { type: ResourceType.BROKER, name: "" }, changes);
+  const outcome = await alterConfigs(cluster, { type: ConfigResourceType.BROKER, name: "" }, changes);
   mustSucceed("cannot tell the cluster the time of this backup", outcome);
 }
 

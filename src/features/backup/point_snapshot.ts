@@ -9,12 +9,13 @@
 import { BrokerConfig } from "../../common/config/broker_config.ts";
 import { validateBrokerSettings } from "../../common/config/changes/alter.ts";
 import { STATE_TOPICS } from "../../common/config/changes/state_topics.ts";
+import { ConfigResourceType } from "../../common/protocol/config_resources.ts";
 import { BackupConfig, epochAfterRestore, MIN_DUE_MS } from "../../common/core/backups.ts";
 import { fromBase64 } from "../../common/core/bytes/base64.ts";
 import { javaUuidFromRandom, uuidFromRandom } from "../../common/core/bytes/uuid.ts";
 import type { LeaderEpoch, Offset, Uuid } from "../../common/core/ids.ts";
 import { isCoordinatorTopic } from "../../common/core/topic_names.ts";
-import { ConfigResourceType, emptyImage } from "../../common/metadata/image.ts";
+import { emptyImage } from "../../common/metadata/image.ts";
 import type { MetadataRecordDraft } from "../../common/metadata/record_codec.ts";
 import { markRecords, MIN_ISR } from "../../common/metadata/replication_marks.ts";
 import { batches } from "../../common/records/batch.ts";

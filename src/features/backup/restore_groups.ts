@@ -4,12 +4,13 @@
  */
 
 import { groupPermissions, topicPermissions } from "../../client/admin/access/permissions.ts";
-import { alterConfigs, ResourceType } from "../../client/admin/configs.ts";
+import { alterConfigs } from "../../client/admin/configs.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { BrokerError, mustSucceed } from "../../client/errors.ts";
 import { CONSUMER_PROTOCOL } from "../../client/group/consumer_protocol.ts";
 import { GroupAdmin } from "../../client/group/group_admin.ts";
 import { SHARE_PROTOCOL } from "../../client/group/start_offsets.ts";
+import { ConfigResourceType } from "../../common/protocol/config_resources.ts";
 import { compareTexts } from "../../common/core/collections/lists.ts";
 import { CommandError } from "../../common/core/command_error.ts";
 import { isCoordinatorTopic } from "../../common/core/topic_names.ts";
@@ -111,7 +112,7 @@ export async function restoreConfigs(
   { group, configs }: ConfiguredGroup,
   { validateOnly = false } = {},
 ): Promise<void> {
-  const resource = { type: ResourceType.GROUP, name: group };
+  const resource = { type: ConfigResourceType.GROUP, name: group };
   const changes = Object.entries(configs).map(([name, value]) => ({ name, value }));
   try {
     if (changes.length === 0 || (await ownConfigs(cluster, resource)).length > 0) return;

@@ -3,7 +3,7 @@
  * takes no records from producers until it is complete.
  */
 
-import { alterConfigs, ResourceType, topicConfigsOn, topicConfigValue } from "../../client/admin/configs.ts";
+import { alterConfigs, topicConfigsOn, topicConfigValue } from "../../client/admin/configs.ts";
 import { createTopics, defaultsOfNewTopic, deleteTopics, type NewTopic } from "../../client/admin/topics.ts";
 import type { Cluster } from "../../client/cluster.ts";
 import { mustSucceed } from "../../client/errors.ts";
@@ -11,6 +11,7 @@ import { SHARE_PROTOCOL } from "../../client/group/start_offsets.ts";
 import { askLeaders } from "../../client/leaders.ts";
 import { BrokerConfig } from "../../common/config/broker_config.ts";
 import { INHERITED_CONFIGS, topicDefaultsOf } from "../../common/config/changes/inherited.ts";
+import { ConfigResourceType } from "../../common/protocol/config_resources.ts";
 import { RestoreConfig } from "../../common/core/backups.ts";
 import { CommandError } from "../../common/core/command_error.ts";
 import { messageOf } from "../../common/core/errors.ts";
@@ -79,7 +80,7 @@ export async function restoreTopic(saved: RestoredTopic, options: TopicOptions):
     await deleteIncomplete(topicId, options);
     throw error;
   }
-  const outcome = await alterConfigs(cluster, { type: ResourceType.TOPIC, name }, [
+  const outcome = await alterConfigs(cluster, { type: ConfigResourceType.TOPIC, name }, [
     { name: RestoreConfig.isRunning, value: null },
     { name: PROTECTION, value: saved.configs[PROTECTION] ?? null },
     { name: RestoreConfig.timeMs, value: String(cluster.options.clock.wallMs()) },

@@ -4,8 +4,9 @@
  * client.
  */
 
+import { ConfigResourceType } from "../../common/protocol/config_resources.ts";
 import { DeadLetterConfig, REDRIVE_SUFFIX } from "../../common/core/dead_letters.ts";
-import { ConfigResourceType, configsOf, type MetadataImage } from "../../common/metadata/image.ts";
+import { configsOf, type MetadataImage } from "../../common/metadata/image.ts";
 import { ErrorCode, type RequestError } from "../../common/protocol/error_codes.ts";
 import type { Shares } from "../../engine/broker/shares/shares.ts";
 import type { Feature } from "../feature.ts";

@@ -3,6 +3,7 @@
  * this node holds all partitions. `meta.properties` is written last, so that no node starts from an incomplete directory.
  */
 
+import { ConfigResourceType } from "../../common/protocol/config_resources.ts";
 import { logConfigOf } from "../../engine/broker/replica/log_configs.ts";
 import { BrokerConfig } from "../../common/config/broker_config.ts";
 import { uuidFromRandom } from "../../common/core/bytes/uuid.ts";
@@ -11,7 +12,6 @@ import { isCoordinatorTopic } from "../../common/core/topic_names.ts";
 import { commitAppend, openStoppedLogs } from "../../engine/data_dir/stopped_logs.ts";
 import { UNASSIGNED_DIRECTORY } from "../../common/metadata/directories.ts";
 import {
-  ConfigResourceType,
   emptyImage,
   type MetadataImage,
   type PartitionImage,

@@ -9,11 +9,8 @@ import { listDeletedTopics } from "../../../src/client/admin/deleted_topics.ts";
 import { askAboutJobs } from "../../../src/client/admin/jobs.ts";
 import { listTransactions } from "../../../src/client/admin/transactions.ts";
 import { GroupAdmin, listGroups } from "../../../src/client/group/group_admin.ts";
-import {
-  ConfigResourceType,
-  type MetadataImage,
-  parseConfigResourceKey,
-} from "../../../src/common/metadata/image.ts";
+import { ConfigResourceType } from "../../../src/common/protocol/config_resources.ts";
+import { type MetadataImage, parseConfigResourceKey } from "../../../src/common/metadata/image.ts";
 import { hasAutomaticMinIsr, MIN_ISR } from "../../../src/common/metadata/replication_marks.ts";
 import { listFaults } from "../../../src/tools/admin/test_controls/faults.ts";
 import { offsetsIn } from "../batches.ts";

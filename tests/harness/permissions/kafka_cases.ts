@@ -1,5 +1,6 @@
 /** The Kafka requests of `conditional_checks_test.ts`. */
 
+import { ConfigResourceType } from "../../../src/common/protocol/config_resources.ts";
 import { encodeUtf8 } from "../../../src/common/core/bytes/utf8.ts";
 import { printExact } from "../../../src/common/core/text/exact_json.ts";
 import { ErrorCode } from "../../../src/common/protocol/error_codes.ts";
@@ -10,7 +11,6 @@ import {
   TopicPermission,
   TransactionPermission,
 } from "../../../src/common/security/acl/permissions.ts";
-import { ConfigResourceType } from "../../../src/common/metadata/image.ts";
 import { batch } from "../batches.ts";
 import { offsetCommit } from "../../../src/common/protocol/messages/08_offset_commit.ts";
 import { alterClientQuotas } from "../../../src/common/protocol/messages/49_alter_client_quotas.ts";

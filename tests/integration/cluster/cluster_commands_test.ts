@@ -1,10 +1,11 @@
 /** The commands that look after a cluster, against one: what they do, what they say, how they end. */
 
 import assert from "node:assert/strict";
+import { ConfigResourceType } from "../../../src/common/protocol/config_resources.ts";
 import { rebalance } from "../../../src/tools/admin/cluster/rebalance.ts";
 import { connect } from "../../../src/package/client/client.ts";
 import { listGroups } from "../../../src/tools/admin/groups/describe.ts";
-import { describeConfigs, ResourceType } from "../../../src/client/admin/configs.ts";
+import { describeConfigs } from "../../../src/client/admin/configs.ts";
 import { describeLogDirs } from "../../../src/client/admin/cluster.ts";
 import type { ClusterOverview } from "../../../src/client/admin/overview.ts";
 import { listReassignments } from "../../../src/client/admin/moves/reassignments.ts";
@@ -53,7 +54,7 @@ async function fill(nodes: TestCluster, topic: string, count = 50): Promise<stri
 
 /** The configs of a topic that throttle its moves. */
 async function throttlesOf(nodes: TestCluster, topic: string): Promise<string[]> {
-  const configs = await describeConfigs(nodes.client(), { type: ResourceType.TOPIC, name: topic });
+  const configs = await describeConfigs(nodes.client(), { type: ConfigResourceType.TOPIC, name: topic });
   return configs.filter(({ name, source }) => name.includes("throttled") && source === "topic")
     .map(({ name, value }) => `${name}=${value}`);
 }
@@ -205,9 +206,10 @@ cluster(
     await done(nodes, "cluster reassign -p orders:0=3,1 --execute --throttle 50MiB");
     assert.equal(await replicasOf(nodes, "orders"), "3,1");
     assert.deepEqual(await throttlesOf(nodes, "orders"), []);
-    const brokers = await describeConfigs(nodes.client(), { type: ResourceType.BROKER, name: "1" }).catch(
-      () => [],
-    );
+    const brokers = await describeConfigs(nodes.client(), { type: ConfigResourceType.BROKER, name: "1" })
+      .catch(
+        () => [],
+      );
     assert.ok(brokers.every(({ name, source }) => !name.includes("throttled.rate") || source !== "broker"));
     await untilValuesAre(nodes, "orders", values);
 
@@ -744,7 +746,7 @@ cluster(
     const rateOf3 = async () => {
       const client = nodes.client();
       await client.refresh([]);
-      return (await describeConfigs(client, { type: ResourceType.BROKER, name: "3" }))
+      return (await describeConfigs(client, { type: ConfigResourceType.BROKER, name: "3" }))
         .find(({ name, source }) => name === rate && source === "broker")?.value;
     };
     const stop3 = async () => {

@@ -3,7 +3,8 @@
 import assert from "node:assert/strict";
 import { exportJWK, generateKeyPair, SignJWT } from "jose";
 import { freePort } from "../../../scripts/testing/free_ports.ts";
-import { alterConfigs, ResourceType } from "../../../src/client/admin/configs.ts";
+import { alterConfigs } from "../../../src/client/admin/configs.ts";
+import { ConfigResourceType } from "../../../src/common/protocol/config_resources.ts";
 import { formatAddress } from "../../../src/common/platform/network/address.ts";
 import { apiVersions } from "../../../src/common/protocol/messages/18_api_versions.ts";
 import type { Identity } from "../../../src/common/security/certificates/issue.ts";
@@ -40,7 +41,10 @@ async function setConfig({ node }: TestNode, name: string, value: string): Promi
   const cluster = node.openClient("test");
   try {
     await cluster.refresh([]);
-    const result = await alterConfigs(cluster, { type: ResourceType.BROKER, name: "1" }, [{ name, value }]);
+    const result = await alterConfigs(cluster, { type: ConfigResourceType.BROKER, name: "1" }, [{
+      name,
+      value,
+    }]);
     return result.errorCode === 0 ? null : result.errorMessage;
   } finally {
     cluster.close();

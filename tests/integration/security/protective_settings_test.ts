@@ -1,8 +1,9 @@
 /** Settings that promise protection deliver it, and no dynamic config prevents the next start. */
 
 import assert from "node:assert/strict";
-import { alterConfigs, ResourceType } from "../../../src/client/admin/configs.ts";
+import { alterConfigs } from "../../../src/client/admin/configs.ts";
 import type { Definition } from "../../../src/common/config/definition.ts";
+import { ConfigResourceType } from "../../../src/common/protocol/config_resources.ts";
 import { brokerTable } from "../../../src/common/config/table.ts";
 import { incrementalAlterConfigs } from "../../../src/common/protocol/messages/44_incremental_alter_configs.ts";
 import { temporaryDirectory } from "../../harness/broker.ts";
@@ -12,7 +13,7 @@ import { startNode, type TestNode } from "../../harness/node.ts";
 import { runSluice } from "../../harness/sluice_command.ts";
 import { WireClient } from "../../harness/wire.ts";
 
-const BROKER = { type: ResourceType.BROKER, name: "1" };
+const BROKER = { type: ConfigResourceType.BROKER, name: "1" };
 const PREFIX = "listener.name.sasl_plaintext.";
 
 const saslNode = (directory: string) =>

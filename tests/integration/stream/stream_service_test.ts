@@ -1,7 +1,7 @@
 /** Applications inside another process: their time, their state on disk, their limits, and queries of their stores. */
 
 import assert from "node:assert/strict";
-import { alterConfigs, ResourceType } from "../../../src/client/admin/configs.ts";
+import { alterConfigs } from "../../../src/client/admin/configs.ts";
 import { createTopics, trimPartitions } from "../../../src/client/admin/topics.ts";
 import type { Cluster } from "../../../src/client/cluster.ts";
 import { findOffsets, LATEST } from "../../../src/client/offsets.ts";
@@ -9,6 +9,7 @@ import type { ProducerRecord } from "../../../src/client/producer/options.ts";
 import { Producer } from "../../../src/client/producer/producer.ts";
 import { storeRecords } from "../../../src/client/producer/store_records.ts";
 import { queriesTopic } from "../../../src/client/stream_queries.ts";
+import { ConfigResourceType } from "../../../src/common/protocol/config_resources.ts";
 import { encodeUtf8 } from "../../../src/common/core/bytes/bytes.ts";
 import { sum } from "../../../src/common/core/collections/lists.ts";
 import { start, type StartOptions, stream, table, untilWindowCloses } from "../../../src/stream/index.ts";
@@ -101,7 +102,7 @@ Deno.test("a restarted application resumes from its local state, and the changel
   // Only the disk has the count of "a" then, and only the changelog has that of "b".
   const place = { topic: changelog, partition: 0 };
   const [end] = await findOffsets(w.cluster, [place], { timestamp: LATEST });
-  await alterConfigs(w.cluster, { type: ResourceType.TOPIC, name: changelog }, [{
+  await alterConfigs(w.cluster, { type: ConfigResourceType.TOPIC, name: changelog }, [{
     name: "cleanup.policy",
     value: "delete",
   }]);

@@ -1,8 +1,9 @@
 /** What goes to the store beside segments: enough to rebuild a cluster, and no secrets. */
 
 import assert from "node:assert/strict";
+import { ConfigResourceType } from "../../../src/common/protocol/config_resources.ts";
 import type { LeaderEpoch, Offset } from "../../../src/common/core/ids.ts";
-import { ConfigResourceType, configsOf, type MetadataImage } from "../../../src/common/metadata/image.ts";
+import { configsOf, type MetadataImage } from "../../../src/common/metadata/image.ts";
 import { decodeSnapshot } from "../../../src/engine/quorum/snapshots/snapshot_files.ts";
 import { imageOfSnapshot } from "../../../src/engine/quorum/snapshots/snapshot_image.ts";
 import { eventually, until } from "../../harness/eventually.ts";

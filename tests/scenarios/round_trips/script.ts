@@ -1,9 +1,10 @@
 /** Runs every command and admin operation on a cluster that has a given number of resources of each kind. */
 
-import { alterConfigs, ResourceType } from "../../../src/client/admin/configs.ts";
+import { alterConfigs } from "../../../src/client/admin/configs.ts";
 import { abortTransaction } from "../../../src/client/admin/transactions.ts";
 import { CoordinatorClient } from "../../../src/client/group/coordinator_client.ts";
 import { ShareWorker } from "../../../src/client/share/worker.ts";
+import { ConfigResourceType } from "../../../src/common/protocol/config_resources.ts";
 import { joinGroup } from "../../../src/common/protocol/messages/11_join_group.ts";
 import { Side } from "../../simulator/mirror/mirror_lab.ts";
 import type { TripCounter } from "./trip_counter.ts";
@@ -103,7 +104,7 @@ async function queues(counter: TripCounter): Promise<void> {
   const { staged } = counter;
   await staged.withClient(async (cluster) => {
     const fromStart = [{ name: "share.auto.offset.reset", value: "earliest" }];
-    await alterConfigs(cluster, { type: ResourceType.GROUP, name: "jobs" }, fromStart);
+    await alterConfigs(cluster, { type: ConfigResourceType.GROUP, name: "jobs" }, fromStart);
     const handle = () => Promise.resolve({ type: "reject", reason: "a test" } as const);
     const options = { topic: "wide", groupId: "jobs", parallel: 200, stopsWhenEmpty: true, handle };
     await new ShareWorker(cluster, options).run();

@@ -1,6 +1,7 @@
 /** Dumps the batches and records of a segment or metadata snapshot in bounded memory. */
 
 import { isSensitiveBrokerConfig } from "../../../common/config/changes/describe.ts";
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { encodeUtf8 } from "../../../common/core/bytes/bytes.ts";
 import type { Long } from "../../../common/core/bytes/long.ts";
 import { partitionPoint } from "../../../common/core/collections/lists.ts";
@@ -8,7 +9,6 @@ import { DecodeError, messageOf } from "../../../common/core/errors.ts";
 import { type Corruption, reportingReader } from "../../../engine/log/inspect/corrupt_batches.ts";
 import type { SegmentReader } from "../../../engine/log/segments/segment_reader.ts";
 import { MetadataVersion } from "../../../common/metadata/features.ts";
-import { ConfigResourceType } from "../../../common/metadata/image.ts";
 import {
   decodeMetadataRecord,
   encodeMetadataRecord,

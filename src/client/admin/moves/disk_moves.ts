@@ -1,11 +1,12 @@
 /** Moves of replicas between the log directories of their brokers (KIP-113). */
 
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { alterReplicaLogDirs } from "../../../common/protocol/messages/34_alter_replica_log_dirs.ts";
 import type { Decoded } from "../../../common/protocol/schema.ts";
 import type { Cluster } from "../../cluster.ts";
 import { requestTopics, type TopicPartition } from "../../leaders.ts";
 import type { Outcome } from "../call.ts";
-import { alterConfigs, ResourceType } from "../configs.ts";
+import { alterConfigs } from "../configs.ts";
 import { DISK_RATE } from "./throttle.ts";
 
 /** The wanted log directory of a replica. */
@@ -54,7 +55,9 @@ export async function throttleDirectories(
   const change = { name: DISK_RATE, value: String(bytesPerSecond) };
   const outcomes: Outcome[] = [];
   for (const id of new Set(brokerIds)) {
-    outcomes.push(await alterConfigs(cluster, { type: ResourceType.BROKER, name: String(id) }, [change]));
+    outcomes.push(
+      await alterConfigs(cluster, { type: ConfigResourceType.BROKER, name: String(id) }, [change]),
+    );
   }
   return outcomes;
 }

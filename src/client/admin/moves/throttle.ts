@@ -6,17 +6,12 @@
  * take part in a reassignment. It marks what it sets, so that a later command can tell that from an operator's throttle.
  */
 
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import type { Cluster } from "../../cluster.ts";
 import type { TopicPartition } from "../../leaders.ts";
 import type { Outcome } from "../call.ts";
 import { listTopics } from "../topics.ts";
-import {
-  alterConfigs,
-  type ConfigResource,
-  describeConfigs,
-  ResourceType,
-  topicConfigValues,
-} from "../configs.ts";
+import { alterConfigs, type ConfigResource, describeConfigs, topicConfigValues } from "../configs.ts";
 import { listReassignments } from "./reassignments.ts";
 import { mapConcurrently } from "../../../common/core/work/concurrently.ts";
 
@@ -62,7 +57,7 @@ export async function setThrottle(
       { name: LEADER_REPLICAS, value: merged(leaders.get(name), pairs(group, (one) => one.sources)) },
       { name: FOLLOWER_REPLICAS, value: merged(followers.get(name), pairs(group, (one) => one.adding)) },
     ];
-    return alterConfigs(cluster, { type: ResourceType.TOPIC, name }, changes);
+    return alterConfigs(cluster, { type: ConfigResourceType.TOPIC, name }, changes);
   });
   return [...outcomes, ...ofTopics];
 }
@@ -89,7 +84,7 @@ export interface ThrottleSetting extends ThrottleConfig {
 }
 
 export function resourceOf({ kind, owner }: ThrottleConfig): ConfigResource {
-  return { type: kind === "broker" ? ResourceType.BROKER : ResourceType.TOPIC, name: owner };
+  return { type: kind === "broker" ? ConfigResourceType.BROKER : ConfigResourceType.TOPIC, name: owner };
 }
 
 function configsOf(
@@ -176,7 +171,9 @@ async function setRates(cluster: Cluster, value: string): Promise<Outcome[]> {
       name: RATES_MARK,
       value: [value, ...before].join(),
     }];
-    outcomes.push(await alterConfigs(cluster, { type: ResourceType.BROKER, name: String(id) }, changes));
+    outcomes.push(
+      await alterConfigs(cluster, { type: ConfigResourceType.BROKER, name: String(id) }, changes),
+    );
   }
   return outcomes;
 }

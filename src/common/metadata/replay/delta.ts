@@ -6,6 +6,7 @@
  * wrong metadata.
  */
 
+import { ConfigResourceType } from "../../protocol/config_resources.ts";
 import { assert, unreachable } from "../../core/assert.ts";
 import { ZERO_UUID } from "../../core/bytes/uuid.ts";
 import { getOrCreate } from "../../core/collections/maps.ts";
@@ -18,7 +19,6 @@ import {
   type ConfigResource,
   type ConfigResourceKey,
   configResourceKey,
-  ConfigResourceType,
   type ControllerImage,
   type LeaderRecoveryState,
   type MetadataImage,

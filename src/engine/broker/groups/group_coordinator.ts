@@ -2,6 +2,7 @@
  * The group coordinator of a broker. It has one shard for each `__consumer_offsets` partition that this broker leads.
  */
 
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import type { DeletedTopic, GroupResponse } from "../../coordinator/group/types.ts";
 import type { ShardMarker } from "../../coordinator/shard.ts";
 import { javaUuidFromRandom } from "../../../common/core/bytes/uuid.ts";
@@ -10,7 +11,7 @@ import { WarningLimiter } from "../../../common/core/warning_limiter.ts";
 import type { Later } from "../../../common/core/work/later.ts";
 import { runSteps } from "../../../common/core/work/runner.ts";
 import type { MetadataChange } from "../../../common/metadata/change.ts";
-import { configResourceKey, ConfigResourceType } from "../../../common/metadata/image.ts";
+import { configResourceKey } from "../../../common/metadata/image.ts";
 import type { Random } from "../../../common/platform/platform.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { possibleReplicas, type TopicToCreate } from "../auto_topics.ts";

@@ -7,9 +7,10 @@
  * The file also has {@link applyBrokerConfigs}, which the metadata publisher calls when configs change.
  */
 
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { isValidTopicName } from "../../../common/core/topic_names.ts";
 import { describedConfigs } from "../../../common/metadata/described_configs.ts";
-import { brokerConfigs, ConfigResourceType } from "../../../common/metadata/image.ts";
+import { brokerConfigs } from "../../../common/metadata/image.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { describeConfigs } from "../../../common/protocol/messages/32_describe_configs.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";

@@ -1,6 +1,7 @@
 /** ListConfigResources (74): resources with configs. v0: client metrics only (KIP-714); v1: any type (KIP-1142). */
 
-import { ConfigResourceType, parseConfigResourceKey } from "../../../common/metadata/image.ts";
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
+import { parseConfigResourceKey } from "../../../common/metadata/image.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { listConfigResources } from "../../../common/protocol/messages/74_list_config_resources.ts";
 import { ClusterPermission, GroupPermission } from "../../../common/security/acl/permissions.ts";

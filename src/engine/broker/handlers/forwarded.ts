@@ -3,8 +3,8 @@
  * request keeps its API version. A request for many topics is split into several smaller requests.
  */
 
-import { ConfigResourceType } from "../../../common/metadata/image.ts";
 import { applyChanges } from "../../../common/config/changes/alter.ts";
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import type { Uuid } from "../../../common/core/ids.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";

@@ -7,6 +7,7 @@
  */
 
 import type { BrokerConfig } from "../../../common/config/broker_config.ts";
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import type { TopicConfig } from "../../../common/config/table.ts";
 import { ByteQuota } from "../../../common/core/work/byte_quota.ts";
 import type { NodeId, Uuid } from "../../../common/core/ids.ts";
@@ -23,7 +24,6 @@ import type { PartitionLog } from "../../log/partition_log.ts";
 import type { RetentionClock } from "../../log/retention/retention_clock.ts";
 import type { MetadataChange, TopicChange } from "../../../common/metadata/change.ts";
 import {
-  ConfigResourceType,
   isAlive,
   type MetadataImage,
   type PartitionImage,

@@ -11,12 +11,13 @@
  * A record may get two dead letters, because a new leader repeats the unfinished writes of the previous leader.
  */
 
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { DeadLetterConfig, deadLetterTopicProblem } from "../../../common/core/dead_letters.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import { runSteps, type Work } from "../../../common/core/work/runner.ts";
 import { outcomeOf, type Steps } from "../../../common/core/work/steps.ts";
 import type { GivenUp } from "../../coordinator/share/share_partition.ts";
-import { configResourceKey, ConfigResourceType, type TopicImage } from "../../../common/metadata/image.ts";
+import { configResourceKey, type TopicImage } from "../../../common/metadata/image.ts";
 import type { Platform, Timer } from "../../../common/platform/platform.ts";
 import { backoffMs } from "../../../common/platform/time/backoff.ts";
 import { ErrorCode, errorInfo } from "../../../common/protocol/error_codes.ts";

@@ -4,17 +4,14 @@
  */
 
 import type { BrokerConfig } from "../../../common/config/broker_config.ts";
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { stateError } from "../../coordinator/share/state_requests.ts";
 import { holdsUnfinishedJobs } from "../../../common/core/dead_letters.ts";
 import type { Uuid } from "../../../common/core/ids.ts";
 import { SHARE_STATE_TOPIC } from "../../../common/core/topic_names.ts";
 import { parsePartitionDirectoryName, type TopicPartition } from "../../log/files/file_names.ts";
 import type { HeldJob } from "../../log/log_context.ts";
-import {
-  ConfigResourceType,
-  type MetadataImage,
-  parseConfigResourceKey,
-} from "../../../common/metadata/image.ts";
+import { type MetadataImage, parseConfigResourceKey } from "../../../common/metadata/image.ts";
 import { ErrorCode, errorInfo } from "../../../common/protocol/error_codes.ts";
 import { groupValue } from "../groups/group_config.ts";
 import type { MetadataCache } from "../metadata/metadata_cache.ts";

@@ -3,10 +3,10 @@
  * is a subscription. The rest is loaded when the first client asks.
  */
 
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import {
   type ConfigResourceKey,
   configResourceKey,
-  ConfigResourceType,
   type MetadataImage,
 } from "../../../common/metadata/image.ts";
 import type { ClientSample } from "../../../common/metrics/samples.ts";

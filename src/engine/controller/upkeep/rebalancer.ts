@@ -20,6 +20,7 @@ import {
   hasDiskLimit,
   TOPIC_PERCENT,
 } from "../../../common/config/changes/disk_losses.ts";
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { sum } from "../../../common/core/collections/lists.ts";
 import type { NodeId } from "../../../common/core/ids.ts";
 import { WarningLimiter } from "../../../common/core/warning_limiter.ts";
@@ -28,7 +29,6 @@ import { directoryOf } from "../../../common/metadata/directories.ts";
 import {
   aliveBrokerIds,
   brokerConfigs,
-  ConfigResourceType,
   isAlive,
   type MetadataImage,
   type PartitionImage,

@@ -11,14 +11,10 @@
  * in step with the replicas that topics have.
  */
 
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { WarningLimiter } from "../../../common/core/warning_limiter.ts";
 import type { MetadataChange } from "../../../common/metadata/change.ts";
-import {
-  ConfigResourceType,
-  isAlive,
-  type MetadataImage,
-  type TopicImage,
-} from "../../../common/metadata/image.ts";
+import { isAlive, type MetadataImage, type TopicImage } from "../../../common/metadata/image.ts";
 import type { MetadataRecordDraft } from "../../../common/metadata/record_codec.ts";
 import {
   AUTOMATIC_REPLICAS,

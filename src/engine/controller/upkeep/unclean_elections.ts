@@ -4,13 +4,9 @@
  * one, and also periodically.
  */
 
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { UNASSIGNED_DIRECTORY } from "../../../common/metadata/directories.ts";
-import {
-  type ConfigResource,
-  ConfigResourceType,
-  type MetadataImage,
-  type TopicImage,
-} from "../../../common/metadata/image.ts";
+import type { ConfigResource, MetadataImage, TopicImage } from "../../../common/metadata/image.ts";
 import type { ClusterView } from "../partitions/cluster_view.ts";
 import type { ControllerContext } from "../context.ts";
 import { partitionChange } from "../partitions/partition_change.ts";

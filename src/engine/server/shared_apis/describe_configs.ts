@@ -13,6 +13,7 @@ import {
   describeTopic,
   withChosenMinIsr,
 } from "../../../common/config/changes/describe.ts";
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { fitsString } from "../../../common/core/bytes/bytes.ts";
 import { eachOnceInSteps } from "../../../common/core/collections/lists.ts";
 import type { Logger } from "../../../common/core/logger.ts";
@@ -33,9 +34,6 @@ import { REGISTRY_ADDRESS_CONFIGS } from "../../../common/config/table/access/ht
 
 type Result = DescribeConfigsResponse["results"][number];
 type Resource = DescribeConfigsRequest["resources"][number];
-
-/** The numeric codes of the resource types in a DescribeConfigs request. */
-const ResourceType = { TOPIC: 2, BROKER: 4, BROKER_LOGGER: 8, CLIENT_METRICS: 16, GROUP: 32 } as const;
 
 /** The node state needed to describe configs. */
 export interface ConfigSource {
@@ -82,7 +80,7 @@ function describer(source: ConfigSource, request: DescribeConfigsRequest, asker:
       ? null
       : configsError(source.access, asker, { ...resource, operation: "DESCRIBE_CONFIGS" });
     if (error !== null) return { resourceType, resourceName, ...NO_CONFIGS, ...error };
-    const isDefaultTopic = resourceType === ResourceType.TOPIC && source.hasTopic(resourceName) &&
+    const isDefaultTopic = resourceType === ConfigResourceType.TOPIC && source.hasTopic(resourceName) &&
       source.configsOf(resourceType, resourceName).size === 0;
     const kind = isDefaultTopic
       ? JSON.stringify([configurationKeys, source.automaticMinIsrOf(resourceName)])
@@ -98,7 +96,8 @@ function describer(source: ConfigSource, request: DescribeConfigsRequest, asker:
         .map((row) => describeRow(row, { ...request, apiVersion }));
       if (isDefaultTopic) shared.set(kind, configs);
     }
-    const hasAutomaticFactor = resourceType === ResourceType.TOPIC && source.hasAutomaticFactor(resourceName);
+    const hasAutomaticFactor = resourceType === ConfigResourceType.TOPIC &&
+      source.hasAutomaticFactor(resourceName);
     return {
       errorCode: ErrorCode.NONE,
       errorMessage: "",
@@ -111,7 +110,7 @@ function describer(source: ConfigSource, request: DescribeConfigsRequest, asker:
 }
 
 function isRegistryAddress({ resourceType, configurationKeys: keys }: Resource): boolean {
-  return resourceType === ResourceType.BROKER && keys !== null && keys.length > 0 &&
+  return resourceType === ConfigResourceType.BROKER && keys !== null && keys.length > 0 &&
     keys.every((key) => REGISTRY_ADDRESS_CONFIGS.includes(key));
 }
 
@@ -144,7 +143,7 @@ function rowsOf(
   { connection }: DescribeAsker,
 ): ConfigRow[] | { errorCode: number; errorMessage: string } {
   switch (resourceType) {
-    case ResourceType.TOPIC:
+    case ConfigResourceType.TOPIC:
       if (!source.isTopicName(resourceName)) {
         return {
           errorCode: ErrorCode.INVALID_TOPIC_EXCEPTION,
@@ -160,7 +159,7 @@ function rowsOf(
       return describeTopic(config, source.configsOf(resourceType, resourceName), {
         minIsr: source.automaticMinIsrOf(resourceName),
       });
-    case ResourceType.BROKER: {
+    case ConfigResourceType.BROKER: {
       const minIsr = source.automaticMinIsrOfNewTopics(config);
       if (resourceName === String(nodeId)) return withChosenMinIsr(describeBroker(config), minIsr);
       if (resourceName === "") {
@@ -176,15 +175,15 @@ function rowsOf(
           `describe configs: this is broker ${nodeId}; send the request to broker "${resourceName}"`,
       };
     }
-    case ResourceType.BROKER_LOGGER:
+    case ConfigResourceType.BROKER_LOGGER:
       return resourceName === String(nodeId) ? loggerRows(source.logger) : {
         errorCode: ErrorCode.INVALID_REQUEST,
         errorMessage: `describe configs: this is broker ${nodeId}, not "${resourceName}"`,
       };
-    case ResourceType.GROUP:
+    case ConfigResourceType.GROUP:
       if (resourceName === "") return nameless("group");
       return describeGroup(config, source.configsOf(resourceType, resourceName));
-    case ResourceType.CLIENT_METRICS:
+    case ConfigResourceType.CLIENT_METRICS:
       if (resourceName === "") return nameless("client metrics subscription");
       return describeClientMetrics(source.configsOf(resourceType, resourceName));
     default:

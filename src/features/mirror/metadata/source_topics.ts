@@ -1,5 +1,6 @@
 /** Finds the source's topics that a mirror should have, and the configs to copy. */
 
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { holdsOwnState } from "../../../tools/admin/topics/own_state.ts";
 import type { MirrorBroker } from "../plugin.ts";
 import type { Cluster, TopicMetadata } from "../../../client/cluster.ts";
@@ -7,7 +8,6 @@ import { BrokerError } from "../../../client/errors.ts";
 import { validateTopicSettings } from "../../../common/config/changes/alter.ts";
 import { topicDefaultsOf } from "../../../common/config/changes/inherited.ts";
 import { matchesWildcard } from "../../../common/core/text/wildcards.ts";
-import { ConfigResourceType } from "../../../common/metadata/image.ts";
 import { mirroredTopic, mirrorsOf } from "../../../common/metadata/mirrors.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { describeConfigs } from "../../../common/protocol/messages/32_describe_configs.ts";

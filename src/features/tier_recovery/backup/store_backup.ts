@@ -8,6 +8,7 @@
  * The backup runs in the background. A failed copy is retried in the next round.
  */
 
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import type { Broker } from "../../../engine/broker/broker.ts";
 import { replayLog } from "../../../engine/broker/coordination/log_replay.ts";
 import type { KeyValue } from "../../../engine/broker/coordination/shard_writer.ts";
@@ -23,12 +24,7 @@ import { isInternalTopic, SCHEMAS_TOPIC } from "../../../common/core/topic_names
 import { type Loop, runSteps } from "../../../common/core/work/runner.ts";
 import { encodeCheckpoint } from "../../../engine/log/files/checkpoint_file.ts";
 import type { PartitionLog } from "../../../engine/log/partition_log.ts";
-import {
-  aliveBrokerIds,
-  ConfigResourceType,
-  type MetadataImage,
-  topicConfigs,
-} from "../../../common/metadata/image.ts";
+import { aliveBrokerIds, type MetadataImage, topicConfigs } from "../../../common/metadata/image.ts";
 import type { MetadataRecordDraft } from "../../../common/metadata/record_codec.ts";
 import { snapshotRecords } from "../../../common/metadata/replay/image_snapshot.ts";
 import { holdsMarks, markRecords } from "../../../common/metadata/replication_marks.ts";

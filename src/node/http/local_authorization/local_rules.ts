@@ -7,7 +7,7 @@
  * handler declares. Unlike in the handler, one denial refuses the whole request.
  */
 
-import { ConfigResourceType } from "../../../common/metadata/image.ts";
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { produce } from "../../../common/protocol/messages/00_produce.ts";
 import { fetch } from "../../../common/protocol/messages/01_fetch.ts";

@@ -3,8 +3,9 @@
  * partition count and the replication factor, and removes an outdated retention setting.
  */
 
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { ErrorCode, errorInfo } from "../../../common/protocol/error_codes.ts";
-import { alterConfigs, ResourceType, topicConfigValues } from "../../../client/admin/configs.ts";
+import { alterConfigs, topicConfigValues } from "../../../client/admin/configs.ts";
 import { createMissingTopics, type NewTopic } from "../../../client/admin/topics.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { UsageError } from "../../../common/core/errors.ts";
@@ -58,7 +59,7 @@ export async function endRetention(cluster: Cluster, topology: Topology): Promis
     const changes = [{ name: "cleanup.policy", value: "compact" }, { name: "retention.ms", value: null }];
     const { errorCode, errorMessage } = await alterConfigs(
       cluster,
-      { type: ResourceType.TOPIC, name },
+      { type: ConfigResourceType.TOPIC, name },
       changes,
     );
     if (errorCode === ErrorCode.NONE) continue;

@@ -1,7 +1,8 @@
 /** The operations on the level of the brokers' root logger (KIP-412). */
 
-import { alterConfigs, describeConfigs, ResourceType } from "../../../client/admin/configs.ts";
+import { alterConfigs, describeConfigs } from "../../../client/admin/configs.ts";
 import { mustSucceed } from "../../../client/errors.ts";
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
 import { brokerId } from "../fields.ts";
 import { changeOperation, operation } from "../operation.ts";
@@ -14,7 +15,7 @@ import { OperationError } from "../errors.ts";
 export const LOG_LEVELS = ["trace", "debug", "info", "warning", "error"] as const;
 
 const ROOT = "root";
-const loggersOf = (broker: number) => ({ type: ResourceType.BROKER_LOGGER, name: String(broker) });
+const loggersOf = (broker: number) => ({ type: ConfigResourceType.BROKER_LOGGER, name: String(broker) });
 
 const filterName = (what: string) =>
   optional(

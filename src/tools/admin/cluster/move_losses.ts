@@ -3,10 +3,11 @@
  * retention defaults or less disk space for the topic. Such a change is refused, unless it is forced.
  */
 
-import { type ConfigEntry, ResourceType } from "../../../client/admin/configs.ts";
+import type { ConfigEntry } from "../../../client/admin/configs.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { counted } from "../../../common/core/text/amounts.ts";
 import { readableConfigs } from "../configs/known_configs.ts";
 import { decidesLoss, lossesOf } from "../../../common/config/changes/losses.ts";
@@ -107,8 +108,8 @@ function limitReader(cluster: Cluster) {
     const key = `${brokerId} ${topic ?? ""}`;
     if (!read.has(key) && cluster.brokers.has(brokerId)) {
       const resource = topic === undefined
-        ? { type: ResourceType.BROKER, name: String(brokerId) }
-        : { type: ResourceType.TOPIC, name: topic };
+        ? { type: ConfigResourceType.BROKER, name: String(brokerId) }
+        : { type: ConfigResourceType.TOPIC, name: topic };
       const entries = await readableConfigs(cluster, resource, brokerId);
       read.set(key, entries && entries.filter(({ name }) => decidesLoss(name)));
     }

@@ -1,8 +1,8 @@
 /** The operations on the quorum of controllers. */
 
-import { ResourceType } from "../../../client/admin/configs.ts";
 import * as client from "../../../client/admin/quorum.ts";
 import type { Cluster } from "../../../client/cluster.ts";
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { ClusterPermission } from "../../../common/security/acl/permissions.ts";
 import { readableConfigs } from "../configs/known_configs.ts";
 import { OperationError } from "../errors.ts";
@@ -119,7 +119,7 @@ async function hasSpareController(cluster: Cluster, { replicas }: Quorum): Promi
   await cluster.refresh([]);
   for (const { id, isVoter, isRemoved } of replicas) {
     if (isVoter || isRemoved || !cluster.brokers.has(id)) continue;
-    const configs = await readableConfigs(cluster, { type: ResourceType.BROKER, name: String(id) }, id);
+    const configs = await readableConfigs(cluster, { type: ConfigResourceType.BROKER, name: String(id) }, id);
     const valueOf = (name: string) => configs?.find((one) => one.name === name)?.value;
     const joins = valueOf("controller.quorum.auto.join.enable") === "true";
     if (joins && valueOf("process.roles")?.includes("controller")) return true;

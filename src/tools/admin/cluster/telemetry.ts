@@ -1,14 +1,10 @@
 /** The operations on subscriptions to the metrics that clients report about themselves (KIP-714). */
 
-import {
-  alterConfigs,
-  type ConfigChange,
-  describeConfigs,
-  ResourceType,
-} from "../../../client/admin/configs.ts";
+import { alterConfigs, type ConfigChange, describeConfigs } from "../../../client/admin/configs.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { BrokerError, mustSucceed } from "../../../client/errors.ts";
 import { CLIENT_TRAITS, parseClientMatch } from "../../../common/config/changes/client_match.ts";
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { parseList } from "../../../common/config/values.ts";
 import { fullMetricName } from "../../../common/core/client_metric_names.ts";
 import { matcherOf } from "../../../common/core/text/patterns.ts";
@@ -34,11 +30,11 @@ const DEFAULT_METRICS = [
 ];
 
 const name = string({ description: "The name of the subscription.", minLength: 1, maxLength: 255 });
-const resourceOf = (name: string) => ({ type: ResourceType.CLIENT_METRICS, name });
+const resourceOf = (name: string) => ({ type: ConfigResourceType.CLIENT_METRICS, name });
 
 async function subscriptionNames(cluster: Cluster): Promise<string[]> {
   const response = await cluster.sendToAny(listConfigResources, {
-    resourceTypes: [ResourceType.CLIENT_METRICS],
+    resourceTypes: [ConfigResourceType.CLIENT_METRICS],
   });
   mustSucceed("cannot list the subscriptions to client metrics", response);
   return response.configResources.map(({ resourceName }) => resourceName).sort();

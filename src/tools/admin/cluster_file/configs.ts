@@ -3,15 +3,11 @@
  * brokers.
  */
 
-import {
-  type ConfigEntry,
-  type ConfigResource,
-  describeConfigs,
-  ResourceType,
-} from "../../../client/admin/configs.ts";
+import { type ConfigEntry, type ConfigResource, describeConfigs } from "../../../client/admin/configs.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { BrokerError, isConnectionError } from "../../../client/errors.ts";
 import { baseName, policyPrefixOf } from "../../../common/config/listeners/listener_prefix.ts";
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { misspelling, plainValue } from "../../../common/config/sources/human_values.ts";
 import { brokerTable, definitionIn, isCopiedBy, type Table } from "../../../common/config/table.ts";
 import { messageOf } from "../../../common/core/errors.ts";
@@ -28,7 +24,7 @@ import type { Field } from "./field.ts";
 import { readSecret, type Sources, type Variables } from "./secrets.ts";
 import { isPruned, type PlanOptions, type Section, tellBeyond } from "./section.ts";
 
-const ALL_BROKERS: ConfigResource = { type: ResourceType.BROKER, name: "" };
+const ALL_BROKERS: ConfigResource = { type: ConfigResourceType.BROKER, name: "" };
 /** The controller sets this config as the default for all brokers, and does not allow its removal (KIP-966). */
 const ALWAYS_SET = "min.insync.replicas";
 
@@ -114,7 +110,7 @@ export class WantedConfigs {
       note(`the per-broker configs of broker ${id} were not compared: it is down`);
     }
     await mapConcurrently(running, async (id) => {
-      const own = await ownConfigs(cluster, { type: ResourceType.BROKER, name: String(id) }).catch(
+      const own = await ownConfigs(cluster, { type: ConfigResourceType.BROKER, name: String(id) }).catch(
         (error) => {
           if (!isConnectionError(error)) throw error;
           note(`the per-broker configs of broker ${id} were not compared: ${messageOf(error)}`);

@@ -4,7 +4,8 @@
  */
 
 import { listGroups } from "../../../client/group/group_admin.ts";
-import { groupsWithConfigs, ResourceType } from "../../../client/admin/configs.ts";
+import { groupsWithConfigs } from "../../../client/admin/configs.ts";
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { groupTable } from "../../../common/config/table.ts";
 import { groupId } from "../fields.ts";
 import { exportedConfigs, ownConfigs, planConfigs, WantedConfigs } from "./configs.ts";
@@ -14,7 +15,7 @@ import { concurrent } from "../plan.ts";
 import { clusterPermissions } from "../../../client/admin/access/permissions.ts";
 import { AclOperation } from "../../../common/security/acl/names.ts";
 
-const resourceOf = (name: string) => ({ type: ResourceType.GROUP, name });
+const resourceOf = (name: string) => ({ type: ConfigResourceType.GROUP, name });
 
 async function configuredGroups(
   { cluster, note }: Target,

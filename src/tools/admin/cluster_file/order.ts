@@ -4,7 +4,7 @@
  * must wait until the topics have their own `retention.ms`.
  */
 
-import { ResourceType } from "../../../client/admin/configs.ts";
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { configStep, type WantedConfig } from "../configs/step.ts";
 import type { Step } from "../plan.ts";
 import type { ConfigsStep } from "./configs.ts";
@@ -17,7 +17,7 @@ function setsConfigs(step: Step, type: number): step is ConfigsStep {
 
 /** The step that changes the defaults of all brokers. */
 export function defaultsStep(steps: readonly Step[]): ConfigsStep | undefined {
-  return steps.find((one) => setsConfigs(one, ResourceType.BROKER));
+  return steps.find((one) => setsConfigs(one, ConfigResourceType.BROKER));
 }
 
 /**
@@ -26,7 +26,7 @@ export function defaultsStep(steps: readonly Step[]): ConfigsStep | undefined {
  */
 export async function inSafeOrder(steps: readonly Step[], options: PlanOptions): Promise<Step[]> {
   const defaults = defaultsStep(steps);
-  const end = steps.findLastIndex((one) => setsConfigs(one, ResourceType.TOPIC)) + 1;
+  const end = steps.findLastIndex((one) => setsConfigs(one, ConfigResourceType.TOPIC)) + 1;
   if (defaults === undefined || defaults.changes[0]!.risk !== "data" || end === 0) return [...steps];
   const alone = await mapConcurrently(defaults.configs, (one) => partOf(defaults, [one], options));
   const losing = defaults.configs.filter((_, at) => alone[at]![0]!.changes[0]!.risk === "data");
@@ -35,7 +35,7 @@ export async function inSafeOrder(steps: readonly Step[], options: PlanOptions):
   const isLate = (one: WantedConfig) =>
     losing.includes(one) || (changesPolicy && one.name === "cleanup.policy" && one.value === null);
   const halves = await mapConcurrently(steps.slice(0, end), async (step) => {
-    if (step !== defaults && !setsConfigs(step, ResourceType.TOPIC)) return { early: [step], late: [] };
+    if (step !== defaults && !setsConfigs(step, ConfigResourceType.TOPIC)) return { early: [step], late: [] };
     const whole = step as ConfigsStep;
     return {
       early: await partOf(whole, whole.configs.filter((one) => !isLate(one)), options),

@@ -4,10 +4,11 @@
  * except internal topics, those that begin with `__`, and those of stream applications and mirrors.
  */
 
-import { ResourceType, topicsWithAutomaticFactor } from "../../../client/admin/configs.ts";
+import { topicsWithAutomaticFactor } from "../../../client/admin/configs.ts";
 import { replicationFactors } from "../../../client/admin/moves/reassignments.ts";
 import { listTopics } from "../../../client/admin/topics.ts";
 import type { TopicMetadata } from "../../../client/cluster.ts";
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { topicTable } from "../../../common/config/table.ts";
 import { applicationOf, applicationsAmong } from "../../../common/core/topic_names.ts";
 import { APPLICATION_LOGS_TOPIC } from "../../../common/protocol/records/stream_applications.ts";
@@ -104,7 +105,7 @@ async function planReplicas(
 async function planChange(wanted: WantedTopic, now: TopicMetadata, options: PlanOptions): Promise<Step[]> {
   const { cluster, force } = options;
   const { name, partitions: count } = wanted;
-  const resource = { type: ResourceType.TOPIC, name };
+  const resource = { type: ConfigResourceType.TOPIC, name };
   if (count === undefined || count === now.partitions.length) {
     return await planConfigs(wanted.configs, resource, options);
   }
@@ -163,7 +164,7 @@ export const topicsSection: Section = {
     }
     const own = await mapConcurrently(
       topics,
-      ({ name }) => ownConfigs(cluster, { type: ResourceType.TOPIC, name }),
+      ({ name }) => ownConfigs(cluster, { type: ConfigResourceType.TOPIC, name }),
     );
     // An automatic replication factor is left out, so that it is automatic in the other cluster too.
     const automatic = await topicsWithAutomaticFactor(cluster, topics.map(({ name }) => name));

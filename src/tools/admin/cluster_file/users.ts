@@ -4,9 +4,10 @@
  */
 
 import { hasCredential, listUsers, type UserSummary } from "../../../client/admin/access/users.ts";
-import { describeConfigs, ResourceType } from "../../../client/admin/configs.ts";
+import { describeConfigs } from "../../../client/admin/configs.ts";
 import { Cluster } from "../../../client/cluster.ts";
 import { BrokerError } from "../../../client/errors.ts";
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { passwordLogin } from "../../../common/security/sasl/login_choice.ts";
 import { DEFAULT_ITERATIONS, SCRAM_MECHANISMS } from "../../../common/security/sasl/scram/scram_keys.ts";
@@ -115,7 +116,7 @@ async function superUsersOf(cluster: Cluster): Promise<string[]> {
   try {
     const configs = await mapConcurrently(
       cluster.brokers.keys(),
-      (id) => describeConfigs(cluster, { type: ResourceType.BROKER, name: String(id) }),
+      (id) => describeConfigs(cluster, { type: ConfigResourceType.BROKER, name: String(id) }),
     );
     return configs.flat().flatMap(({ name, value }) =>
       name === "super.users" && value ? value.split(";") : []

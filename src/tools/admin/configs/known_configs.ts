@@ -8,10 +8,10 @@ import {
   type ConfigEntry,
   type ConfigResource,
   describeConfigs,
-  ResourceType,
 } from "../../../client/admin/configs.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { BrokerError, isConnectionError } from "../../../client/errors.ts";
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { otherBrokers } from "../cluster/brokers.ts";
 import { decidesLoss } from "../../../common/config/changes/losses.ts";
 
@@ -29,7 +29,7 @@ export interface KnownConfigs {
   readonly downIds: readonly number[];
 }
 
-const broker = (id: number): ConfigResource => ({ type: ResourceType.BROKER, name: String(id) });
+const broker = (id: number): ConfigResource => ({ type: ConfigResourceType.BROKER, name: String(id) });
 
 /** Reads what a plan of these changes needs to know. For a topic, the caller has fetched its metadata. */
 export async function knownConfigs(
@@ -58,7 +58,7 @@ export async function configsOn(
   brokerId: number,
 ): Promise<ConfigEntry[]> {
   const ofBroker = await readableConfigs(cluster, broker(brokerId), brokerId) ?? [];
-  const isTopic = resource.type === ResourceType.TOPIC;
+  const isTopic = resource.type === ConfigResourceType.TOPIC;
   const entries = isTopic ? await readableConfigs(cluster, resource, brokerId) ?? [] : ofBroker;
   return withCoarseRetention(entries, ofBroker);
 }
@@ -72,11 +72,11 @@ async function brokersToAsk(
   { type, name }: ConfigResource,
   { now, changes }: Pick<KnownConfigs, "now"> & { readonly changes: readonly ConfigChange[] },
 ): Promise<number[]> {
-  if (type === ResourceType.BROKER && name === "") {
+  if (type === ConfigResourceType.BROKER && name === "") {
     const running = [...cluster.brokers.keys()];
     return [...running, ...changes.length > 0 ? await otherBrokers(cluster, running) : []];
   }
-  if (type !== ResourceType.TOPIC || now === null) return [];
+  if (type !== ConfigResourceType.TOPIC || now === null) return [];
   const inherits = ({ name, value }: ConfigChange) =>
     decidesLoss(name) && (value === null || now.find((one) => one.name === name)?.source !== "topic");
   if (!changes.some(inherits)) return [];

@@ -1,14 +1,10 @@
 /** The operations on the configs of topics, groups, one broker and all brokers. */
 
 import { defaultsOfNewTopic } from "../../../client/admin/topics.ts";
-import {
-  type ConfigEntry,
-  type ConfigResource,
-  describeConfigs,
-  ResourceType,
-} from "../../../client/admin/configs.ts";
+import { type ConfigEntry, type ConfigResource, describeConfigs } from "../../../client/admin/configs.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { BrokerError, isConnectionError } from "../../../client/errors.ts";
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import {
   ClusterPermission,
@@ -39,7 +35,7 @@ import { configStep } from "./step.ts";
  * to that broker.
  */
 async function mustBeRunning(cluster: Cluster, { type, name }: ConfigResource): Promise<void> {
-  if (type !== ResourceType.BROKER || name === "") return;
+  if (type !== ConfigResourceType.BROKER || name === "") return;
   await cluster.refresh([]);
   if (!cluster.brokers.has(Number(name))) {
     throw new OperationError(
@@ -103,7 +99,7 @@ export const [describeTopicConfigs, alterTopicConfigs] = configOperations({
   path: "/topics/{topic}",
   permissions: TopicPermission,
   input: { topic: topicName },
-  resourceOf: ({ topic }) => ({ type: ResourceType.TOPIC, name: topic }),
+  resourceOf: ({ topic }) => ({ type: ConfigResourceType.TOPIC, name: topic }),
 });
 
 export const [describeGroupConfigs, alterGroupConfigs] = configOperations({
@@ -112,7 +108,7 @@ export const [describeGroupConfigs, alterGroupConfigs] = configOperations({
   path: "/consumer-groups/{group}",
   permissions: GroupPermission,
   input: { group: groupId },
-  resourceOf: ({ group }) => ({ type: ResourceType.GROUP, name: group }),
+  resourceOf: ({ group }) => ({ type: ConfigResourceType.GROUP, name: group }),
 });
 
 export const [describeBrokerConfigs, alterBrokerConfigs] = configOperations({
@@ -121,7 +117,7 @@ export const [describeBrokerConfigs, alterBrokerConfigs] = configOperations({
   path: "/brokers/{broker}",
   permissions: ClusterPermission,
   input: { broker: brokerId },
-  resourceOf: ({ broker }) => ({ type: ResourceType.BROKER, name: String(broker) }),
+  resourceOf: ({ broker }) => ({ type: ConfigResourceType.BROKER, name: String(broker) }),
 });
 
 export const [describeClusterConfigs, alterClusterConfigs] = configOperations({
@@ -130,7 +126,7 @@ export const [describeClusterConfigs, alterClusterConfigs] = configOperations({
   path: "/cluster",
   permissions: ClusterPermission,
   input: {},
-  resourceOf: () => ({ type: ResourceType.BROKER, name: "" }),
+  resourceOf: () => ({ type: ConfigResourceType.BROKER, name: "" }),
 });
 
 /** The config values of a topic by name; empty if the cluster does not show them, for whatever reason. */
@@ -138,7 +134,9 @@ export async function readableTopicConfigs(
   cluster: Cluster,
   topic: string,
 ): Promise<Map<string, string | null>> {
-  const configs = await describeConfigs(cluster, { type: ResourceType.TOPIC, name: topic }).catch(() => []);
+  const configs = await describeConfigs(cluster, { type: ConfigResourceType.TOPIC, name: topic }).catch(
+    () => [],
+  );
   return new Map(configs.map(({ name, value }) => [name, value]));
 }
 
@@ -178,8 +176,8 @@ async function withDifferences(
 }
 
 async function viewsOf(cluster: Cluster, resource: ConfigResource): Promise<BrokerConfigs[]> {
-  const isTopic = resource.type === ResourceType.TOPIC;
-  if (!isTopic && !(resource.type === ResourceType.BROKER && resource.name === "")) return [];
+  const isTopic = resource.type === ConfigResourceType.TOPIC;
+  if (!isTopic && !(resource.type === ConfigResourceType.BROKER && resource.name === "")) return [];
   await cluster.refresh(isTopic ? [resource.name] : []);
   const topic = isTopic ? cluster.known(resource.name) : undefined;
   const running = [...cluster.brokers.keys()];

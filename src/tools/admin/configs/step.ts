@@ -10,7 +10,6 @@ import {
   type ConfigEntry,
   type ConfigResource,
   resourceText,
-  ResourceType,
 } from "../../../client/admin/configs.ts";
 import { listTopics } from "../../../client/admin/topics.ts";
 import type { Cluster } from "../../../client/cluster.ts";
@@ -24,6 +23,7 @@ import {
   loweredLimits,
 } from "../../../common/config/changes/losses.ts";
 import { baseName, POLICY_CONFIG, policyPrefixOf } from "../../../common/config/listeners/listener_prefix.ts";
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { brokerTable, definitionIn, type Table, topicTable } from "../../../common/config/table.ts";
 import { DeadLetterConfig } from "../../../common/core/dead_letters.ts";
 import { counted } from "../../../common/core/text/amounts.ts";
@@ -67,8 +67,8 @@ export function withoutSecrets<T extends { readonly errorMessage?: string | null
 
 /** The source that brokers report for a config that is set on the resource itself. */
 export function ownSource({ type, name }: ConfigResource): ConfigEntry["source"] {
-  if (type === ResourceType.TOPIC) return "topic";
-  return type === ResourceType.GROUP ? "group" : name === "" ? "cluster" : "broker";
+  if (type === ConfigResourceType.TOPIC) return "topic";
+  return type === ConfigResourceType.GROUP ? "group" : name === "" ? "cluster" : "broker";
 }
 
 interface StepOptions {
@@ -97,7 +97,7 @@ export async function configStep(
   // A topic that the broker does not know has no old records.
   const isNew = known.now === null && topic?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
   const ineffectiveReasons = sent.map((config) => whyIneffective(config, { ...known, resource }));
-  if (resource.type === ResourceType.BROKER && !options.force) refuseUnknown(sent, known);
+  if (resource.type === ConfigResourceType.BROKER && !options.force) refuseUnknown(sent, known);
   const acting = sent.filter((_, index) => ineffectiveReasons[index] === null);
   const edit = { source, defaults: asSent(brokerTable, options.defaults ?? []) };
   const lossesBy = (changes: readonly ConfigChange[]) =>
@@ -106,7 +106,7 @@ export async function configStep(
   if (source === "topic" && lossesBy(acting.filter(({ name }) => !delaysCompaction(name))).length > 0) {
     guardOwnState("delete records of", resource.name, options);
   }
-  const internalTopicWarnings = resource.type === ResourceType.BROKER && losses.length > 0
+  const internalTopicWarnings = resource.type === ConfigResourceType.BROKER && losses.length > 0
     ? await guardInheritors(cluster, { resource, edit: { ...edit, changes: acting } }, options)
     : [inheritanceWarning(resource.name, resetRetentionConfigs(acting, known))];
   const stranded = source === "group"
@@ -156,7 +156,7 @@ export async function configStep(
       ),
       ...isSame ? [NO_CHANGE] : [],
     ],
-    ...resource.type === ResourceType.BROKER && sent.some(({ name }) => ACCESS_CONFIGS.test(name)) &&
+    ...resource.type === ConfigResourceType.BROKER && sent.some(({ name }) => ACCESS_CONFIGS.test(name)) &&
       { risk: "access" },
     ...losses.length > 0 && { risk: "data" },
     ...warnings.length > 0 && { warning: warnings.join("; ") },
@@ -293,7 +293,8 @@ function whyIneffective(
   // A broker stores a config of any name, and then lists it as a secret.
   const listed = effective.flat().find((one) => one.name === name);
   if (
-    resource.type === ResourceType.BROKER && definitionIn(topicTable, name) && (listed?.isSensitive ?? true)
+    resource.type === ConfigResourceType.BROKER && definitionIn(topicTable, name) &&
+    (listed?.isSensitive ?? true)
   ) {
     if (value === null) return null;
     const ofBrokers = definitionIn(topicTable, name)!.broker;
@@ -325,7 +326,7 @@ function detailOf(
   }
   // An unknown config of a broker may be a password.
   const type = definitionIn(tableOf(resource), baseName(name))?.type ??
-    (resource.type === ResourceType.BROKER && inherited === undefined ? "password" : "string");
+    (resource.type === ConfigResourceType.BROKER && inherited === undefined ? "password" : "string");
   if (isSecret || inherited?.isSensitive || type === "password") return `${name}: new secret`;
   const shown = before ??
     (hidesInherited ? "" : now === null ? "unknown" : inheritedText(name, effective, resource));
@@ -385,7 +386,7 @@ async function guardInheritors(
   for (const name of OWN_STATE_TOPICS) {
     for (const id of new Set(cluster.known(name)?.partitions.flatMap(({ replicas }) => replicas))) {
       if (!cluster.brokers.has(id) || (resource.name !== "" && resource.name !== String(id))) continue;
-      const now = await configsOn(cluster, { type: ResourceType.TOPIC, name }, id);
+      const now = await configsOn(cluster, { type: ConfigResourceType.TOPIC, name }, id);
       if (now.length === 0 || lossesOf({ ...edit, changes }, now).length === 0) continue;
       if (lossesOf({ ...edit, changes: withoutSizeLimits }, now).length > 0) {
         guardOwnState("change a default that deletes records of", name, options);
@@ -423,12 +424,14 @@ async function retentionEffects(
     readonly known: KnownConfigs;
   },
 ): Promise<RetentionEffects> {
-  const isTopic = resource.type === ResourceType.TOPIC;
+  const isTopic = resource.type === ConfigResourceType.TOPIC;
   const limitsOf = async (name: string) => {
     if (isTopic) return loweredLimits(edit, known.effective[0] ?? []);
     const replicas = cluster.known(name)?.partitions.flatMap((one) => one.replicas) ?? [];
     const id = replicas.find((one) => cluster.brokers.has(one) && ["", String(one)].includes(resource.name));
-    const now = id === undefined ? [] : await configsOn(cluster, { type: ResourceType.TOPIC, name }, id);
+    const now = id === undefined
+      ? []
+      : await configsOn(cluster, { type: ConfigResourceType.TOPIC, name }, id);
     return now.length === 0 ? null : loweredLimits(inheritedEdit(edit), now);
   };
   const names = isTopic ? [resource.name] : (await listTopics(cluster)).map(({ name }) => name);

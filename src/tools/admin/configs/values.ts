@@ -1,8 +1,9 @@
 /** Converts config values as people write them to the form that every Kafka accepts, and compares them. */
 
-import { type ConfigChange, type ConfigResource, ResourceType } from "../../../client/admin/configs.ts";
+import type { ConfigChange, ConfigResource } from "../../../client/admin/configs.ts";
 import { unitOf } from "../../../common/config/definition.ts";
 import { baseName } from "../../../common/config/listeners/listener_prefix.ts";
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { parseHumanValue, plainValue } from "../../../common/config/sources/human_values.ts";
 import {
   brokerTable,
@@ -14,8 +15,8 @@ import {
 import { parseWithUnit, withUnit } from "../../../common/config/units.ts";
 
 export function tableOf({ type }: Pick<ConfigResource, "type">): Table {
-  if (type === ResourceType.TOPIC) return topicTable;
-  return type === ResourceType.GROUP ? groupTable : brokerTable;
+  if (type === ConfigResourceType.TOPIC) return topicTable;
+  return type === ConfigResourceType.GROUP ? groupTable : brokerTable;
 }
 
 /**

@@ -3,11 +3,12 @@
  * would reject a record, and chooses a compression with which the record fits. Sends no records itself.
  */
 
-import { describeConfigs, ResourceType } from "../../../client/admin/configs.ts";
+import { describeConfigs } from "../../../client/admin/configs.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { BrokerError } from "../../../client/errors.ts";
 import { recordBytes } from "../../../client/producer/batch.ts";
 import type { ProducerRecord } from "../../../client/producer/options.ts";
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { BatchBuilder } from "../../../common/records/batch_builder.ts";
 import { type BatchLimit, batchLimitOf } from "../../../common/records/batch_limit.ts";
@@ -49,7 +50,7 @@ export class Destination {
         : noneIf(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)(error)
     );
     if (partitions === null) return new Destination(topic, null, new Map());
-    const configs = await describeConfigs(cluster, { type: ResourceType.TOPIC, name: topic })
+    const configs = await describeConfigs(cluster, { type: ConfigResourceType.TOPIC, name: topic })
       .catch(noneIf(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.TOPIC_AUTHORIZATION_FAILED));
     return new Destination(
       topic,

@@ -4,7 +4,7 @@
  * file only reads those offsets. The metadata of such an offset lists the later letters that were redriven on their own.
  */
 
-import { describeConfigs, ResourceType } from "../../../client/admin/configs.ts";
+import { describeConfigs } from "../../../client/admin/configs.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import type { FetchedRecord, FetchedRecords } from "../../../client/consumer/fetched.ts";
 import type { Position } from "../../../client/consumer/positions.ts";
@@ -13,6 +13,7 @@ import { GroupAdmin } from "../../../client/group/group_admin.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
 import type { TopicPartition } from "../../../client/leaders.ts";
 import type { ProducerRecord } from "../../../client/producer/options.ts";
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { textOf } from "../../../common/core/bytes/bytes.ts";
 import { DeadLetterConfig } from "../../../common/core/dead_letters.ts";
 import { DeadLetterHeader } from "../../../common/protocol/records/queue_headers.ts";
@@ -94,7 +95,7 @@ export function fullJobName(letter: Letter): string {
 
 /** The group's dead-letter topic; empty if it has none. */
 export async function letterTopicOf(cluster: Cluster, group: string): Promise<string> {
-  const configs = await describeConfigs(cluster, { type: ResourceType.GROUP, name: group });
+  const configs = await describeConfigs(cluster, { type: ConfigResourceType.GROUP, name: group });
   return configs.find(({ name }) => name === DeadLetterConfig.topic)?.value ?? "";
 }
 

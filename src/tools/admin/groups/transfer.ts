@@ -1,6 +1,6 @@
 /** The operations that export and import the committed offsets of groups, and that clone a group from its offsets. */
 
-import { describeConfigs, ResourceType } from "../../../client/admin/configs.ts";
+import { describeConfigs } from "../../../client/admin/configs.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { BrokerError } from "../../../client/errors.ts";
 import { DEAD } from "../../../client/group/group_admin.ts";
@@ -9,6 +9,7 @@ import { boundsOf } from "../../../client/group/lag.ts";
 import { SHARE_PROTOCOL } from "../../../client/group/start_offsets.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
 import { LATEST, reachableOffsets } from "../../../client/offsets.ts";
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { mapConcurrently, OWN_CONNECTIONS } from "../../../common/core/work/concurrently.ts";
 import { ErrorCode } from "../../../common/protocol/error_codes.ts";
 import { GroupPermission } from "../../../common/security/acl/permissions.ts";
@@ -84,7 +85,7 @@ async function copySteps(
   const { coordinator } = state.description;
   const configs = await describeConfigs(
     cluster,
-    { type: ResourceType.BROKER, name: `${coordinator}` },
+    { type: ConfigResourceType.BROKER, name: `${coordinator}` },
     { isOptional: true },
   ).catch(
     (error) => {
@@ -211,7 +212,7 @@ async function uncopiedJobs(
 /** Warns of the configs of a group, which its clone lacks. */
 async function uncopiedConfigs(cluster: Cluster, group: string): Promise<string[]> {
   try {
-    const configs = await describeConfigs(cluster, { type: ResourceType.GROUP, name: group });
+    const configs = await describeConfigs(cluster, { type: ConfigResourceType.GROUP, name: group });
     const own = configs.filter(({ source }) => source === "group").map(({ name, value }) =>
       `${name}=${value}`
     );

@@ -1,6 +1,6 @@
 /** The checks of `sluice doctor` for consumer groups and share groups. */
 
-import { describeConfigs, groupsWithConfigs, ResourceType } from "../../../client/admin/configs.ts";
+import { describeConfigs, groupsWithConfigs } from "../../../client/admin/configs.ts";
 import type { ClusterOverview } from "../../../client/admin/overview.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { BrokerError } from "../../../client/errors.ts";
@@ -10,6 +10,7 @@ import { lagsOf } from "../../../client/group/lag.ts";
 import { SHARE_PROTOCOL } from "../../../client/group/start_offsets.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
 import { letterTopicProblem } from "../../../client/share/letter_topic.ts";
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { DeadLetterConfig } from "../../../common/core/dead_letters.ts";
 import { messageOf } from "../../../common/core/errors.ts";
 import { mapConcurrently, OWN_CONNECTIONS } from "../../../common/core/work/concurrently.ts";
@@ -77,7 +78,7 @@ export async function deadLetterFindings(cluster: Cluster): Promise<Finding[]> {
   const findings: Finding[] = [];
   try {
     await mapConcurrently(await groupsWithConfigs(cluster) ?? [], async (group) => {
-      const configs = await describeConfigs(cluster, { type: ResourceType.GROUP, name: group });
+      const configs = await describeConfigs(cluster, { type: ConfigResourceType.GROUP, name: group });
       const valueOf = (wanted: string) => configs.find(({ name }) => name === wanted)?.value ?? "";
       const topic = valueOf(DeadLetterConfig.topic);
       const check = `dead letters of ${group}`;

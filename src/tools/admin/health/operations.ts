@@ -1,9 +1,10 @@
 /** The operation that checks a cluster for common problems. */
 
-import { type ConfigEntry, describeConfigs, ResourceType } from "../../../client/admin/configs.ts";
+import { type ConfigEntry, describeConfigs } from "../../../client/admin/configs.ts";
 import { type ClusterOverview, describeOverview } from "../../../client/admin/overview.ts";
 import { listTopics } from "../../../client/admin/topics.ts";
 import type { Cluster, TopicMetadata } from "../../../client/cluster.ts";
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { listUserGroups } from "../groups/redrive_position.ts";
 import { boundsOf } from "../../../client/group/lag.ts";
 import { sum } from "../../../common/core/collections/lists.ts";
@@ -61,7 +62,7 @@ async function reportOf(cluster: Cluster, overview: ClusterOverview) {
   const alive = overview.brokers.filter(({ state }) => state !== "fenced").map(({ id }) => String(id));
   const configs = await Promise.all(["", ...alive].map(async (name) => {
     try {
-      const found = await describeConfigs(cluster, { type: ResourceType.BROKER, name });
+      const found = await describeConfigs(cluster, { type: ConfigResourceType.BROKER, name });
       return { broker: name === "" ? "all" : name, configs: known(found) };
     } catch (error) {
       return { broker: name, error: messageOf(error) };

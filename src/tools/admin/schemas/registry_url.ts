@@ -1,8 +1,8 @@
 /** The address of a schema registry, as people type it. */
 
-import { ResourceType } from "../../../client/admin/configs.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { mustSucceed } from "../../../client/errors.ts";
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { REGISTRY_ADDRESS_CONFIGS } from "../../../common/config/table/access/http.ts";
 import { UsageError } from "../../../common/core/errors.ts";
 import { describeConfigs } from "../../../common/protocol/messages/32_describe_configs.ts";
@@ -29,7 +29,7 @@ export async function registryAddressConfigs(
   cluster: Cluster,
   brokerId: number,
 ): Promise<Map<string, string | null>> {
-  const resource = { resourceType: ResourceType.BROKER, resourceName: String(brokerId) };
+  const resource = { resourceType: ConfigResourceType.BROKER, resourceName: String(brokerId) };
   const { results } = await cluster.send(brokerId, describeConfigs, {
     resources: [{ ...resource, configurationKeys: REGISTRY_ADDRESS_CONFIGS }],
   });

@@ -2,11 +2,12 @@
 
 import { withStateDefaults } from "../../../common/config/changes/state_topics.ts";
 import * as client from "../../../client/admin/topics.ts";
-import { describeConfigs, ResourceType, topicsWithAutomaticFactor } from "../../../client/admin/configs.ts";
+import { describeConfigs, topicsWithAutomaticFactor } from "../../../client/admin/configs.ts";
 import { balanceFacts } from "../../../client/admin/moves/balance_input.ts";
 import { alterReassignments, replicationFactors } from "../../../client/admin/moves/reassignments.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { mustSucceed } from "../../../client/errors.ts";
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { isCopiedBy, topicTable } from "../../../common/config/table.ts";
 import { counted } from "../../../common/core/text/amounts.ts";
 import { planReplicaCounts } from "../../../common/placement/balance_plan.ts";
@@ -200,7 +201,7 @@ export const cloneTopic = changeOperation({
   async plan(cluster, { topic, to }) {
     const original = await freshTopic(cluster, topic);
     const { factors, warning } = await replicationFactors(cluster, [original]);
-    const own = (await describeConfigs(cluster, { type: ResourceType.TOPIC, name: topic }))
+    const own = (await describeConfigs(cluster, { type: ConfigResourceType.TOPIC, name: topic }))
       .filter(({ source, name }) => source === "topic" && isCopiedBy("clone", name));
     const configs = Object.fromEntries(own.map(({ name, value }) => [name, value ?? ""]));
     const isAutomatic = (await topicsWithAutomaticFactor(cluster, [topic])).has(topic);
@@ -272,7 +273,7 @@ export const alterTopic = changeOperation({
     const kept = count === undefined ? [] : await keptPartitioner(cluster, topic, changes);
     const growth = count === undefined ? [] : [await growStep(cluster, { topic, count, force })];
     const configs = [...changes, ...kept];
-    const resource = { type: ResourceType.TOPIC, name: topic };
+    const resource = { type: ConfigResourceType.TOPIC, name: topic };
     const { steps: moving, moves } = replicationFactor === undefined
       ? { steps: [], moves: [] }
       : await planReplicationFactors(cluster, new Map([[topic, replicationFactor]]), {

@@ -1,11 +1,12 @@
 /** Asks the brokers what a deletion, a trim or retention would free now, and which jobs keep records from retention. */
 
 import { describeLogDirs as logDirsOf } from "../../../client/admin/cluster.ts";
-import { describeConfigs, ResourceType } from "../../../client/admin/configs.ts";
+import { describeConfigs } from "../../../client/admin/configs.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { BrokerError, isConnectionError } from "../../../client/errors.ts";
 import { keyOf } from "../../../client/group/topic_partitions.ts";
 import { partitionsByTopic, type TopicPartition } from "../../../client/leaders.ts";
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { sum } from "../../../common/core/collections/lists.ts";
 import { firstOf, humanBytes } from "../../../common/core/text/amounts.ts";
 import { isInternalTopic } from "../../../common/core/topic_names.ts";
@@ -160,7 +161,7 @@ function nullIfUntold(error: unknown): null {
 
 /** How long a broker keeps the replicas of a deleted topic; null if it does not tell. */
 async function keepMsOf(cluster: Cluster, brokerId: number): Promise<number | null> {
-  const resource = { type: ResourceType.BROKER, name: String(brokerId) };
+  const resource = { type: ConfigResourceType.BROKER, name: String(brokerId) };
   const configs = await describeConfigs(cluster, resource, { isOptional: true }).catch(nullIfUntold);
   if (configs === null) return null;
   const valueOf = (wanted: string) => configs.find(({ name }) => name === wanted)?.value;

@@ -1,12 +1,13 @@
 /** The operations that describe topics. */
 
 import { describeLogDirs } from "../../../client/admin/cluster.ts";
-import { describeConfigs, ResourceType, topicConfigValues } from "../../../client/admin/configs.ts";
+import { describeConfigs, topicConfigValues } from "../../../client/admin/configs.ts";
 import { isUnderReplicated, listTopics as topicsOf } from "../../../client/admin/topics.ts";
 import { topicsAllowing } from "../../../client/admin/access/permissions.ts";
 import type { Cluster } from "../../../client/cluster.ts";
 import { keyPlacementOf } from "../../../client/key_placement.ts";
 import { PARTITIONER_NAMES } from "../../../client/partitioner.ts";
+import { ConfigResourceType } from "../../../common/protocol/config_resources.ts";
 import { sum } from "../../../common/core/collections/lists.ts";
 import { AclOperation } from "../../../common/security/acl/names.ts";
 import { askLeaders, partitionFinder } from "../../../client/leaders.ts";
@@ -140,7 +141,7 @@ export const describeTopic = operation({
     const hasPlacement = !isInternal && partitions.length > 1;
     const [states, configs, partitioner, mirrored] = await Promise.all([
       partitionStates(cluster, name, partitions),
-      describeConfigs(cluster, { type: ResourceType.TOPIC, name }),
+      describeConfigs(cluster, { type: ConfigResourceType.TOPIC, name }),
       hasPlacement ? keyPlacementOf(cluster, name) : null,
       mirroredTopics(cluster, [name]),
     ]);

@@ -2,8 +2,8 @@
  * Applications that are written with `sluice/client`, an operator who troubles them, and the auditor of their topics.
  */
 
+import { ConfigResourceType } from "../../../../src/common/protocol/config_resources.ts";
 import type { Prng } from "../../prng.ts";
-import { ConfigResourceType } from "../../../../src/common/metadata/image.ts";
 import { GroupProgress } from "../../model/group_progress.ts";
 import { SentRecords } from "../../model/sent_records.ts";
 import type { KnownTopic } from "../../model/topic_catalog.ts";

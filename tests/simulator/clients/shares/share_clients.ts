@@ -2,7 +2,7 @@
  * The clients of a share group (KIP-932): the producer of its jobs, its workers, and the reader of its dead letters.
  */
 
-import { ConfigResourceType } from "../../../../src/common/metadata/image.ts";
+import { ConfigResourceType } from "../../../../src/common/protocol/config_resources.ts";
 import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
 import { incrementalAlterConfigs } from "../../../../src/common/protocol/messages/44_incremental_alter_configs.ts";
 import { Jobs } from "../../model/jobs.ts";

@@ -1,7 +1,8 @@
 /** Retention never deletes the schemas, whoever creates or changes their topic. */
 
 import assert from "node:assert/strict";
-import { ConfigResourceType, topicConfigs } from "../../../../src/common/metadata/image.ts";
+import { ConfigResourceType } from "../../../../src/common/protocol/config_resources.ts";
+import { topicConfigs } from "../../../../src/common/metadata/image.ts";
 import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
 import { createTopics } from "../../../../src/common/protocol/messages/19_create_topics.ts";
 import { incrementalAlterConfigs } from "../../../../src/common/protocol/messages/44_incremental_alter_configs.ts";

@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { parsePolicy } from "../../../../src/common/config/changes/topic_policy.ts";
 import { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
+import { ConfigResourceType } from "../../../../src/common/protocol/config_resources.ts";
 import { ZERO_UUID } from "../../../../src/common/core/bytes/uuid.ts";
 import { Prng } from "../../../simulator/prng.ts";
-import { ConfigResourceType } from "../../../../src/common/metadata/image.ts";
 import { ErrorCode } from "../../../../src/common/protocol/error_codes.ts";
 import { createTopics } from "../../../../src/common/protocol/messages/19_create_topics.ts";
 import { deleteTopics } from "../../../../src/common/protocol/messages/20_delete_topics.ts";

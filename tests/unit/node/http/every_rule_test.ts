@@ -5,8 +5,9 @@
 
 import assert from "node:assert/strict";
 import { BrokerConfig } from "../../../../src/common/config/broker_config.ts";
+import { ConfigResourceType } from "../../../../src/common/protocol/config_resources.ts";
 import { silentLogger } from "../../../../src/common/core/logger.ts";
-import { ConfigResourceType, emptyImage } from "../../../../src/common/metadata/image.ts";
+import { emptyImage } from "../../../../src/common/metadata/image.ts";
 import { authorizedSend } from "../../../../src/node/http/local_authorization/authorized_send.ts";
 import { UnreachableError } from "../../../../src/client/errors.ts";
 import { APPLICATIONS_TOPIC } from "../../../../src/common/protocol/records/stream_applications.ts";

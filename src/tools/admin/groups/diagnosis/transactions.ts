@@ -1,7 +1,7 @@
 /** Finds the open transactions that stop a group's consumers if they read with `read_committed`. */
 
 import { topicsAllowing } from "../../../../client/admin/access/permissions.ts";
-import { describeConfigs, ResourceType } from "../../../../client/admin/configs.ts";
+import { describeConfigs } from "../../../../client/admin/configs.ts";
 import type { Cluster } from "../../../../client/cluster.ts";
 import {
   BrokerError,
@@ -14,6 +14,7 @@ import type { PartitionLag } from "../../../../client/group/lag.ts";
 import { SHARE_PROTOCOL } from "../../../../client/group/start_offsets.ts";
 import { keyOf } from "../../../../client/group/topic_partitions.ts";
 import { LATEST, reachableOffsets } from "../../../../client/offsets.ts";
+import { ConfigResourceType } from "../../../../common/protocol/config_resources.ts";
 import { firstOf } from "../../../../common/core/text/amounts.ts";
 import { inWords } from "../../../../common/core/text/durations.ts";
 import { AclOperation } from "../../../../common/security/acl/names.ts";
@@ -35,7 +36,7 @@ export async function mayReadCommitted(
 ): Promise<boolean> {
   if (protocolType !== SHARE_PROTOCOL) return true;
   try {
-    const configs = await describeConfigs(cluster, { type: ResourceType.GROUP, name: groupId });
+    const configs = await describeConfigs(cluster, { type: ConfigResourceType.GROUP, name: groupId });
     return configs.find(({ name }) => name === "share.isolation.level")?.value !== "read_uncommitted";
   } catch (error) {
     if (error instanceof BrokerError) return true;

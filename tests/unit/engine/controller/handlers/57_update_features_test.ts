@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { brokerConfigs, ConfigResourceType } from "../../../../../src/common/metadata/image.ts";
+import { ConfigResourceType } from "../../../../../src/common/protocol/config_resources.ts";
+import { brokerConfigs } from "../../../../../src/common/metadata/image.ts";
 import { ErrorCode } from "../../../../../src/common/protocol/error_codes.ts";
 import { incrementalAlterConfigs } from "../../../../../src/common/protocol/messages/44_incremental_alter_configs.ts";
 import { describeQuorum } from "../../../../../src/common/protocol/messages/55_describe_quorum.ts";
