@@ -36,7 +36,7 @@ interface FlushableLog {
   /** Takes the log offline. */
   fail(error: DiskError): void;
   /** While the log has known corruption, its producer state may be incomplete. */
-  readonly repair: { readonly damage: string | null };
+  readonly repair: { readonly corruption: string | null };
   readonly inventory: { save(): Promise<void> };
 }
 
@@ -168,7 +168,7 @@ export class LogFlusher implements JournalWriter {
     assert(endOffset > (this.#sealed.at(-1)?.endOffset ?? -1), "segments are sealed in order");
     segment.indexPins++;
     const path = offsetPath(this.#log.directory, endOffset, SNAPSHOT_SUFFIX);
-    const snapshot = this.#log.repair.damage === null
+    const snapshot = this.#log.repair.corruption === null
       ? new UnsavedSnapshot(this.#context.disk, path, producers)
       : null;
     this.#sealed.push({ segment, endOffset, snapshot, isSynced: false });

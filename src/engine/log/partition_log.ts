@@ -743,7 +743,7 @@ async function closeCleanly(log: PartitionLog, parts: LogParts): Promise<boolean
     active.closeTimeIndex();
     await active.saveIndexes({ sync: true });
     // Writes no snapshot for a corrupt log, because the producer state may lack information from the corrupt batches.
-    if (log.repair.damage === null) {
+    if (log.repair.corruption === null) {
       await context.disk.writeFileAtomic(
         offsetPath(directory, logEndOffset, SNAPSHOT_SUFFIX),
         producers.encode(),

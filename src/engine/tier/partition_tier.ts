@@ -256,10 +256,12 @@ export class PartitionTier {
     if (failure !== null) this.#copies.copyErrors++;
     // A former leader's log follows its successor, whose uploads this object has not seen.
     if (this.#isClosed) return;
-    const damage = this.#describeCorruption();
-    if (damage === null) return this.#corruptionWarnings.clear();
-    const fields = { partition: this.#name, damage };
-    this.#corruptionWarnings.warn("a partition's data in remote storage is corrupt", fields, { key: damage });
+    const corruption = this.#describeCorruption();
+    if (corruption === null) return this.#corruptionWarnings.clear();
+    const fields = { partition: this.#name, damage: corruption };
+    this.#corruptionWarnings.warn("a partition's data in remote storage is corrupt", fields, {
+      key: corruption,
+    });
   }
 
   /**

@@ -70,9 +70,9 @@ export async function copyNextSegment(log: PartitionLog, parts: CopierParts): Pr
   await parts.throttleUpload(segment.sizeBytes);
   await parts.doubt();
   if (!parts.isLeader() || log.truncations !== truncations) return null;
-  if (log.repair.damage !== null) {
+  if (log.repair.corruption !== null) {
     throw new StoreError(
-      `the log is corrupt: ${log.repair.damage}; uploads resume after the log is repaired`,
+      `the log is corrupt: ${log.repair.corruption}; uploads resume after the log is repaired`,
     );
   }
   let untilMs = Infinity;

@@ -161,12 +161,12 @@ function dumpEntries(file: KnownFile, bytes: Uint8Array, printer: DumpPrinter): 
 
 function dumpIndex<Entry>(
   type: string,
-  { entries, damage, unusedBytes }: IndexEntries<Entry>,
+  { entries, corruption, unusedBytes }: IndexEntries<Entry>,
   printer: DumpPrinter,
 ): DumpedEntries {
   return {
     text: entries.map((entry) => printer.entry(type, entry as EntryFields)).join(""),
-    problem: damage,
+    problem: corruption,
     note: unusedBytes === 0 ? null : `${withCommas(unusedBytes)} bytes at the end are not used yet`,
   };
 }

@@ -26,14 +26,14 @@ export interface FoundCorruption extends CorruptRange {
 /** The differences between the inventory and the files. */
 export interface InventoryFindings {
   /** Each range is a segment, which may be missing. */
-  readonly damage: readonly FoundCorruption[];
+  readonly corruptions: readonly FoundCorruption[];
   /** The inventory describes the segments below this offset. They are synced, and so are their indexes. */
   readonly settledOffset: number;
   /** The log should reach this offset. */
   readonly endOffset: number;
 }
 
-export const NO_FINDINGS: InventoryFindings = { damage: [], settledOffset: 0, endOffset: 0 };
+export const NO_FINDINGS: InventoryFindings = { corruptions: [], settledOffset: 0, endOffset: 0 };
 
 /** Returns the sizes of the files that end in `suffix`, keyed by base offset. */
 function sizesOf({ names, sizeOf }: FoundFiles, suffix: string): Map<number, number> {
@@ -70,9 +70,9 @@ export function checkInventory(inventory: SavedInventory, found: FoundFiles): In
     const added = { from: unlisted, to: bases.find((base) => base > unlisted) ?? open.baseOffset };
     const isPutBack = inventory.ranges.some((range) => range.kind === "lost" && overlaps(range, added));
     const reason = `${offsetName(unlisted)}${LOG_SUFFIX} is new, and may hold lost records`;
-    return { ...NO_FINDINGS, damage: isPutBack ? [{ ...added, kind: "suspect", reason }] : [] };
+    return { ...NO_FINDINGS, corruptions: isPutBack ? [{ ...added, kind: "suspect", reason }] : [] };
   }
-  const damage = closed.flatMap(({ baseOffset: from, sizeBytes }, index): FoundCorruption[] => {
+  const corruptions = closed.flatMap(({ baseOffset: from, sizeBytes }, index): FoundCorruption[] => {
     const to = (closed[index + 1] ?? open).baseOffset;
     const size = segments.get(from);
     if (size === sizeBytes || deleted.get(from) === sizeBytes || to <= found.startOffset) return [];
@@ -81,8 +81,8 @@ export function checkInventory(inventory: SavedInventory, found: FoundFiles): In
     return [{ kind: size < sizeBytes ? "shortened" : "suspect", from, to, reason }];
   });
   if (!segments.has(open.baseOffset) && !deleted.has(open.baseOffset) && found.isAllWritten) {
-    if (later !== undefined && later > found.startOffset) damage.push(absence(open.baseOffset, later));
+    if (later !== undefined && later > found.startOffset) corruptions.push(absence(open.baseOffset, later));
   }
   const settledOffset = closed.length === 0 ? 0 : open.baseOffset;
-  return { damage, settledOffset, endOffset: found.isAllWritten ? open.writtenTo : settledOffset };
+  return { corruptions, settledOffset, endOffset: found.isAllWritten ? open.writtenTo : settledOffset };
 }

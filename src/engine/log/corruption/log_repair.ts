@@ -46,7 +46,7 @@ export class LogRepair {
   }
 
   /** The place and kind of the corruption that was found last; null if no corruption is known or all is repaired. */
-  get damage(): string | null {
+  get corruption(): string | null {
     if (!this.#log.isRepairable) return this.#corruption;
     return this.#parts.integrity.needsRepair ? this.#corruption ?? UNFINISHED : null;
   }

@@ -34,7 +34,7 @@ export interface TxnIndexEntry {
 export interface IndexEntries<Entry> {
   readonly entries: readonly Entry[];
   /** The first corruption; the entries after it are omitted. */
-  readonly damage: Corruption | null;
+  readonly corruption: Corruption | null;
   /** The number of trailing zero bytes. A running or crashed broker preallocated this space for more entries. */
   readonly unusedBytes: number;
 }
@@ -53,7 +53,7 @@ function read<Entry>(bytes: Uint8Array, layout: Layout<Entry>): IndexEntries<Ent
   const unusedBytes = bytes.length - used;
   const entries: Entry[] = [];
   for (let position = 0; position < used; position += entryBytes) {
-    const corrupt = (what: string) => ({ entries, unusedBytes, damage: { position, what } });
+    const corrupt = (what: string) => ({ entries, unusedBytes, corruption: { position, what } });
     if (used - position < entryBytes) return corrupt(`an incomplete entry of ${used - position} bytes`);
     let entry: Entry;
     try {
@@ -65,7 +65,7 @@ function read<Entry>(bytes: Uint8Array, layout: Layout<Entry>): IndexEntries<Ent
     if (what !== null) return corrupt(what);
     entries.push(entry);
   }
-  return { entries, unusedBytes, damage: null };
+  return { entries, unusedBytes, corruption: null };
 }
 
 /**

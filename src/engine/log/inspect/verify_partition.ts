@@ -175,7 +175,9 @@ function compareInventory(
     const found = { names, sizeOf, startOffset, recoveryPoint, isAllWritten: !options.isUnclean };
     // Kafka and early releases compact a log without a change to its inventory.
     const changedTo = firstDirtyOffset > (inventory.cleanedTo ?? 0) ? firstDirtyOffset : 0;
-    for (const range of checkInventory(inventory, found).damage.filter(({ from }) => from >= changedTo)) {
+    for (
+      const range of checkInventory(inventory, found).corruptions.filter(({ from }) => from >= changedTo)
+    ) {
       report.damage(directory, `${range.reason}: ${rangeText(range)}`);
     }
   });

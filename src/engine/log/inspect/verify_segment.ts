@@ -303,7 +303,7 @@ function indexCheck<Entry>(
   }
   const found = report.attempt(path, () => read(disk.readFile(path)));
   if (found === null) return null;
-  if (found.damage !== null) report.damage(path, found.damage.what, found.damage.position);
+  if (found.corruption !== null) report.damage(path, found.corruption.what, found.corruption.position);
   let isReported = false;
   return check(found.entries, (entry, what) => {
     // Reports only the first wrong entry, because one is enough to show that the index is corrupt.

@@ -90,7 +90,7 @@ interface Difference extends SegmentFacts {
   readonly range: FoundCorruption;
 }
 
-interface SegmentDifferences extends Omit<InventoryFindings, "damage"> {
+interface SegmentDifferences extends Omit<InventoryFindings, "corruptions"> {
   readonly differences: readonly Difference[];
   /** The inventory is up to date for the segments below this offset. */
   readonly listedTo: number;
@@ -120,8 +120,10 @@ export function* readDifferences(
   );
   const log = { files, segments, saved, start };
 
-  const { damage, settledOffset, endOffset } = listing === null ? NO_FINDINGS : compareSizes(log, listing);
-  const resized = yield* readResized(segments, damage, marked);
+  const { corruptions, settledOffset, endOffset } = listing === null
+    ? NO_FINDINGS
+    : compareSizes(log, listing);
+  const resized = yield* readResized(segments, corruptions, marked);
   const isOutdated = ({ hasRecords, isMarked }: Difference) => hasRecords && !isMarked;
   const listedTo = resized.find(isOutdated)?.range.from ?? settledOffset;
 

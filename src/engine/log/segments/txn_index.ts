@@ -69,8 +69,8 @@ export class TxnIndex {
 
   /** Reads the content of a file; null when it is torn or invalid. */
   static decode(bytes: Uint8Array): TxnIndex | null {
-    const { entries, damage } = txnIndexEntries(bytes);
-    return damage === null ? TxnIndex.of(entries) : null;
+    const { entries, corruption } = txnIndexEntries(bytes);
+    return corruption === null ? TxnIndex.of(entries) : null;
   }
 
   /** Creates an index from `entries`, which must be sorted by marker offset. */

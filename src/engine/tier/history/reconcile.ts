@@ -30,14 +30,14 @@ export async function discardDiverging(parts: Reconciliation): Promise<void> {
     isCut,
   });
   if (diverging.length === 0) return;
-  if (log.repair.damage !== null || !parts.isLeader()) {
-    const why = log.repair.damage === null
+  if (log.repair.corruption !== null || !parts.isLeader()) {
+    const why = log.repair.corruption === null
       ? "this broker may no longer be the leader"
-      : `the log is corrupt: ${log.repair.damage}`;
+      : `the log is corrupt: ${log.repair.corruption}`;
     throw new StoreError(
       `the local log ${log.name} differs from its segments in remote storage, and the broker cannot ` +
         `correct the difference now: ${why}`,
-      { isLocal: log.repair.damage === null },
+      { isLocal: log.repair.corruption === null },
     );
   }
   await stored.discard(

@@ -258,7 +258,7 @@ Deno.test("recovery reports a decreasing leader epoch as corruption and truncate
   const again = await openTinyLog(disk.afterKill(), { onLoss: () => losses++ });
   // Both neighbours contradict that epoch.
   assert.deepEqual([again.log.logEndOffset, again.log.epochs.entries], [4, [{ epoch: 3, startOffset: 0 }]]);
-  assert.deepEqual([again.log.repair.damage, losses], ["leader epoch 3 follows 16777219 at offset 2", 1]);
+  assert.deepEqual([again.log.repair.corruption, losses], ["leader epoch 3 follows 16777219 at offset 2", 1]);
 });
 
 Deno.test("recovery after a kill reports data loss if the producer id of a transaction marker is corrupt on disk", async () => {
@@ -275,7 +275,7 @@ Deno.test("recovery after a kill reports data loss if the producer id of a trans
   let losses = 0;
   const again = await openTinyLog(disk.afterKill(), { lastEnd: "killed", onLoss: () => losses++ });
   const corruption = "the control batch at offset 1 is corrupt";
-  assert.deepEqual([again.log.logEndOffset, again.log.repair.damage, losses], [2, corruption, 1]);
+  assert.deepEqual([again.log.logEndOffset, again.log.repair.corruption, losses], [2, corruption, 1]);
 });
 
 Deno.test("a truncation that meets a corrupt batch leaves the log unchanged and reports the corruption", async () => {

@@ -40,7 +40,7 @@ for (const { name, bytes, records } of oldFormats) {
   Deno.test(`${name}: a log is recovered, accepts appends and is readable from every offset`, async () => {
     const disk = diskWith(bytes);
     const { log } = await openTinyLog(disk);
-    assert.deepEqual([log.logStartOffset, log.logEndOffset, log.repair.damage], [100, 105, null]);
+    assert.deepEqual([log.logStartOffset, log.logEndOffset, log.repair.corruption], [100, 105, null]);
     assert.deepEqual(disk.readFile(FILE), bytes);
     assert.equal(appended(log.append(batchOf(["new"], { timestamp: 2e12 }), leader)).baseOffset, 105);
     assert.deepEqual((await recordsIn(log)).slice(0, -1), records);

@@ -49,7 +49,7 @@ Deno.test("upload: a flipped bit in any byte of a segment is noticed, before or 
     flip(before, position);
     const uploaded = [await isUploaded(before), await isUploaded(after, () => flip(after, position))];
     assert.deepEqual(uploaded, [false, false], `byte ${position}`);
-    assert.ok(before.repair.damage !== null && after.repair.damage !== null, `byte ${position}`);
+    assert.ok(before.repair.corruption !== null && after.repair.corruption !== null, `byte ${position}`);
   }
 });
 

@@ -53,7 +53,7 @@ class Replica {
     );
     await this.log.finishRepair();
     await this.log.inventory.save();
-    assert.equal(this.log.repair.damage, null);
+    assert.equal(this.log.repair.corruption, null);
   }
 
   /** Does what a broker does when another replica has lost records again. */

@@ -72,7 +72,7 @@ Deno.test("reads from a missing segment fail with CORRUPT_MESSAGE, and repair re
   assert.deepEqual(rangesOf(log), [{ kind: "missing", from, to }]);
   await log.repair.fillGaps(source);
   await log.finishRepair();
-  assert.equal(log.repair.damage, null);
+  assert.equal(log.repair.corruption, null);
   assert.deepEqual((await readAll(log)).map(({ view }) => view), all.map(({ view }) => view));
   await log.close();
   const again = await reopen();
@@ -259,7 +259,7 @@ Deno.test("segments deleted by raising the log start offset are not reported as 
   log.raiseLogStartOffset(bases[2]!);
   // No checkpoint has the new log start offset.
   const again = await openTinyLog(disk.afterKill(), { isRepairable: true, lastEnd: "killed" });
-  assert.deepEqual([again.log.logStartOffset, again.log.repair.damage], [bases[2], null]);
+  assert.deepEqual([again.log.logStartOffset, again.log.repair.corruption], [bases[2], null]);
 });
 
 Deno.test("a stale segment inventory is ignored after Kafka has used the directory, so a deleted segment is not reported as lost", async () => {
@@ -271,7 +271,7 @@ Deno.test("a stale segment inventory is ignored after Kafka has used the directo
   remove(bases[0]!);
   assert.deepEqual(disk.readFile(`${DIRECTORY}/${INVENTORY}`), stale);
   const again = await reopen({ recoveryPoint: log.logEndOffset });
-  assert.deepEqual([again.log.logStartOffset, again.log.repair.damage], [bases[1], null]);
+  assert.deepEqual([again.log.logStartOffset, again.log.repair.corruption], [bases[1], null]);
 });
 
 Deno.test("a log that ends before its recovery point is flagged as truncated and reports data loss", async () => {

@@ -109,7 +109,7 @@ for (const { what, batches, read, end, isCorrupt = false } of oddLogs) {
     const { log } = await openTinyLog(disk);
     assert.deepEqual([log.logEndOffset, bytesIn(disk)], [end, before]);
     assert.deepEqual(await readOffsets(log), read);
-    assert.equal(log.repair.damage !== null, isCorrupt, String(log.repair.damage));
+    assert.equal(log.repair.corruption !== null, isCorrupt, String(log.repair.corruption));
     assert.deepEqual(await readOffsets(await follow(log)), read);
     assert.equal(appended(log.append(batchOf(["goes on"]), { leaderEpoch: 0 })).baseOffset, end);
     await log.close();
@@ -132,7 +132,7 @@ Deno.test("recovery truncates a last batch whose base offset was zeroed by a tor
     setBaseOffset(torn, 0, 0);
     for (const batch of [before, torn, batchAt([last + 1, last + 1])]) file.write(batch, file.size);
     const { log } = await openTinyLog(disk);
-    assert.deepEqual([log.logEndOffset, log.repair.damage, bytesIn(disk)], [2, null, before.length]);
+    assert.deepEqual([log.logEndOffset, log.repair.corruption, bytesIn(disk)], [2, null, before.length]);
   }
 });
 
@@ -150,7 +150,10 @@ Deno.test("compressed magic 1 messages with overlapping offsets are recovered an
   const file = disk.open(segmentPath(0));
   for (const lastOffset of [9, 19, 14, 29]) file.write(at(lastOffset), file.size);
   const { log } = await openTinyLog(disk);
-  assert.deepEqual([log.logEndOffset, log.repair.damage, await readOffsets(log)], [30, null, [9, 19, 29]]);
+  assert.deepEqual(
+    [log.logEndOffset, log.repair.corruption, await readOffsets(log)],
+    [30, null, [9, 19, 29]],
+  );
   assert.deepEqual(await readOffsets(await follow(log)), [9, 19, 29]);
 });
 
@@ -190,7 +193,7 @@ Deno.test("recovery takes the leader epochs below the recovery point from the ch
   writeEpochs(disk, "0\n1\n3 0\n");
   const { log } = await openTinyLog(disk, { recoveryPoint: 3 });
   assert.deepEqual(log.epochs.entries, [{ epoch: 3, startOffset: 0 }, { epoch: 4, startOffset: 3 }]);
-  assert.equal(log.repair.damage, null);
+  assert.equal(log.repair.corruption, null);
 });
 
 Deno.test("recovery keeps overlapping segments, and offsets in the overlap are read from the later segment", async () => {
