@@ -12,6 +12,7 @@ import { UsageError } from "../../common/core/errors.ts";
 import { counted } from "../../common/core/text/amounts.ts";
 import { OPEN_ARRAY, OPEN_OBJECT } from "../../common/core/text/json_characters.ts";
 import { jsonBytesOf, type JsonData, JsonScanner } from "../../common/core/text/json_scanner.ts";
+import type { RecordPart } from "../../common/schemas/wire_format.ts";
 import { type CliContext, sayLine } from "../context.ts";
 import { checkedDraftOf, mustBeUtf8, OPTION_NAMES, recordIn } from "../shared/records/json_record.ts";
 import { isBlank } from "../shared/records/lines.ts";
@@ -58,13 +59,17 @@ export function isVerbatim(
     (key ?? keyField ?? nullMarker ?? schema ?? keySchema) === undefined;
 }
 
-/** Resolves the options into one function for all lines. */
-export function recordMaker(format: LineFormat, warningCounts = noWarnings()): RecordMaker {
+/** Resolves the options into one function for all lines. `mayHaveSubject` is asked about JSON that names no schema. */
+export function recordMaker(
+  format: LineFormat,
+  warningCounts = noWarnings(),
+  mayHaveSubject: Parts["mayHaveSubject"] = () => true,
+): RecordMaker {
   const headers: Headers = format.headers.map(([key, value]) => ({ key, value: encodeUtf8(value) }));
   // Files often have stray blank lines. Text from an option, or a whole file, is always meant as a record.
   const skipsBlank = !format.values?.length && format.template === undefined && !format.whole;
   const isSkipped = (line: Uint8Array) => skipsBlank && isBlank(line);
-  const parts = { headers, isSkipped, warningCounts };
+  const parts = { headers, isSkipped, warningCounts, mayHaveSubject };
   return format.format === "line" ? lineMaker(format, parts) as RecordMaker : jsonMaker(format, parts);
 }
 
@@ -72,14 +77,15 @@ interface Parts {
   readonly headers: Headers;
   readonly isSkipped: (line: Uint8Array) => boolean;
   readonly warningCounts: WarningCounts;
+  readonly mayHaveSubject: (part: RecordPart) => boolean;
 }
 
 function jsonMaker(
   { schema, keySchema, partition }: LineFormat,
-  { headers, isSkipped, warningCounts }: Parts,
+  { headers, isSkipped, warningCounts, mayHaveSubject }: Parts,
 ): RecordMaker {
   const schemas = { key: keySchema !== undefined, value: schema !== undefined };
-  const reading = { names: OPTION_NAMES, schemas, hasRegistry: true, encodesJson: true };
+  const reading = { names: OPTION_NAMES, schemas, hasRegistry: true, encodesJson: mayHaveSubject };
   return (item) => {
     if (item === null || (item instanceof Uint8Array && isSkipped(item))) return null;
     const given = item instanceof Uint8Array ? recordIn(item) : item;

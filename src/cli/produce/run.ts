@@ -150,7 +150,7 @@ async function sendAll(sending: Sending, inputs: Inputs): Promise<boolean> {
     const maxLineBytes = maxRecordBytesOf(configs) * (isConverted ? CONVERTED_LINE_FACTOR : 1);
     const feed = async (feeder: Feeder, warningCounts: WarningCounts) => {
       const csv = { types, onEmptyRow: () => void warningCounts.emptyRows++ };
-      const make = recordMaker(options, warningCounts);
+      const make = recordMaker(options, warningCounts, encoder?.mayHaveSubject);
       for await (const { lines, name } of inputs.read({ maxBytes: maxLineBytes, csv })) {
         await feeder.run({ lines, name, maxLineBytes, make, warningCounts });
         if (feeder.isStopped) return;

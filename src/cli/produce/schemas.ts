@@ -42,6 +42,8 @@ export class RecordEncoder {
   /** The schemas from files that {@link register} registers. */
   readonly #bodies = new Map<RecordPart, Awaited<ReturnType<typeof schemaOfFile>>["body"]>();
   readonly #encoding: Encoding;
+  /** The parts for which the topic is known to have no subject. */
+  readonly #lacksSubject = { key: false, value: false };
 
   constructor(cluster: Cluster, options: ProduceOptions, context: CliContext) {
     this.#options = options;
@@ -54,7 +56,11 @@ export class RecordEncoder {
       reader: { readable: readableRecordsOf(this.#schemas, context) },
       schemas: new SchemaResolver({
         writerOf: (choice, part) => this.#findWriter(choice, part),
-        subjectWriter: (part) => this.#findSubjectWriter(part),
+        subjectWriter: async (part) => {
+          const writer = await this.#findSubjectWriter(part);
+          this.#lacksSubject[part] = writer === null;
+          return writer;
+        },
         // The original may come from another cluster, and --no-register needs no registry.
         schemaOf: (name, part) =>
           this.#schemas.find(name, { topic: options.topic, part }).then(
@@ -120,6 +126,10 @@ export class RecordEncoder {
     this.#bodies.set(part, body);
     return { id: PROVISIONAL_ID, schema };
   }
+
+  /** Returns false once a lookup has found no subject. Later JSON of that part is then stored without a detour. */
+  readonly mayHaveSubject = (part: RecordPart): boolean =>
+    !(part === "key" ? this.#lacksSubject.key : this.#lacksSubject.value);
 
   /** Whether a part has a schema that {@link register} has yet to register. Its records can only be checked. */
   awaitsId(part: RecordPart): boolean {

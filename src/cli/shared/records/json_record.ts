@@ -18,7 +18,7 @@ const scanner = new JsonScanner();
 
 /** Converts a line to a record without a registry. Throws {@link UsageError} with the reason. */
 export function jsonRecord(text: string, schemas = NO_SCHEMAS): ReturnType<typeof draftOf> {
-  const reading = { names: OPTION_NAMES, schemas, hasRegistry: false, encodesJson: false };
+  const reading = { names: OPTION_NAMES, schemas, hasRegistry: false };
   return checkedDraftOf(recordIn(encodeUtf8(text)), reading);
 }
 

@@ -3,7 +3,7 @@
  * write one byte per character.
  */
 
-import { isUtf8 } from "node:buffer";
+import { Buffer, isUtf8 } from "node:buffer";
 import { decodeUncached, encodeUtf8 } from "../bytes/utf8.ts";
 import { messageOf, UsageError } from "../errors.ts";
 
@@ -72,7 +72,5 @@ export function notJson(line: string, error: unknown): string {
 
 /** One character per byte, as Java reads .properties files (ISO 8859-1). */
 export function latin1Of(bytes: Uint8Array): string {
-  let text = "";
-  for (const byte of bytes) text += String.fromCharCode(byte);
-  return text;
+  return Buffer.from(bytes).toString("latin1");
 }

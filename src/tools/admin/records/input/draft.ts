@@ -39,10 +39,10 @@ export interface Reading {
   /** Whether the schemas that a record names can be looked up. Otherwise its bytes are used. */
   readonly hasRegistry: boolean;
   /**
-   * Whether the target's subject encodes all JSON other than strings. REST does this only for records that
-   * were decoded.
+   * Whether the target may have a subject that encodes all JSON other than strings in this part. Without this function,
+   * as in REST, a subject encodes only records that were decoded.
    */
-  readonly encodesJson: boolean;
+  encodesJson?(part: RecordPart): boolean;
   /** The timestamp of a record that has none. By default it gets one when it is sent. */
   readonly nowMs?: number;
 }
@@ -141,7 +141,7 @@ function partOf(forms: Forms, choice: SchemaChoice | undefined, drafting: Drafti
   const isJson = value !== undefined && value !== null && !value.isString;
   if (
     isJson && schema === undefined &&
-    (reading.encodesJson || (reading.hasRegistry && coversJson(forms.checksum)))
+    (reading.encodesJson?.(part) || (reading.hasRegistry && coversJson(forms.checksum)))
   ) {
     return new JsonPart(value.utf8, { schema: "topic", fallback: bytesOf(forms) });
   }

@@ -37,7 +37,7 @@ const binary = (valueBase64: string) => ({ value: "<binary: see valueBase64>", v
 function recordOf(given: string | object, nowMs: number): InputRecord {
   const scanner = new JsonScanner();
   scanner.restart(encodeUtf8(typeof given === "string" ? given : JSON.stringify(given)));
-  const reading = { names: OPTION_NAMES, schemas: NO_SCHEMAS, hasRegistry: true, encodesJson: false, nowMs };
+  const reading = { names: OPTION_NAMES, schemas: NO_SCHEMAS, hasRegistry: true, nowMs };
   return draftOf(parseRecord(scanner), reading) as InputRecord;
 }
 

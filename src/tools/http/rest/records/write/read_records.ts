@@ -100,7 +100,7 @@ export function encodedRecords(
 ): SentRecord[] | Promise<SentRecord[]> {
   const { http } = to.rest;
   const nowMs = http.clock.wallMs();
-  const reading = { names: OPTION_NAMES, schemas: NO_SCHEMAS, hasRegistry: true, encodesJson: false, nowMs };
+  const reading = { names: OPTION_NAMES, schemas: NO_SCHEMAS, hasRegistry: true, nowMs };
   const steps = mapSteps(given, (one, index) =>
     at(index, () => {
       mustBeCommitted(one);
