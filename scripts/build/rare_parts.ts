@@ -12,7 +12,8 @@ const RARE_PARTS = [
     name: "AWS credentials of a profile, a role, a container or an instance",
     instead: "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
   },
-  // Every platform refers to it, but only stream applications use it.
+  // Every platform refers to these two, but a client uses neither.
+  { module: /[/\\]http1_server\.ts$/, name: "HTTP requests", instead: "use a broker" },
   { module: /[/\\]sqlite\.ts$/, name: "the state of a stream application", instead: "use sluice/stream" },
 ];
 

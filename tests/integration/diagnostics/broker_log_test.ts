@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { freePort } from "../../../scripts/testing/free_ports.ts";
 import { silentLogger } from "../../../src/common/core/logger.ts";
 import { logKafkaClients } from "../../../src/tools/http/listen.ts";
-import { http1 } from "../../../src/common/platform/adapters/http/http1_server.ts";
+import { http1 } from "../../../src/common/platform/adapters/http/http1.ts";
 import { produce } from "../../../src/common/protocol/messages/00_produce.ts";
 import { metadata } from "../../../src/common/protocol/messages/03_metadata.ts";
 import { findCoordinator } from "../../../src/common/protocol/messages/10_find_coordinator.ts";

@@ -11,7 +11,7 @@ import { bunNetwork } from "./bun_network.ts";
 import type { BunSockets } from "./bun_sockets.ts";
 import { driveFlush, FULL_FSYNC } from "./drive_flush.ts";
 import { FsDisk } from "../disk/fs_disk.ts";
-import { http1 } from "../http/http1_server.ts";
+import { http1 } from "../http/http1.ts";
 import { isCached } from "../linux_calls.ts";
 import { nodeLockDirectory } from "../node/node_lock.ts";
 import { systemLookUp } from "../network/system_lookup.ts";

@@ -9,7 +9,7 @@ import { startHelper } from "../process/children.ts";
 import { denoLockDirectory } from "./deno_lock.ts";
 import { denoNetwork } from "./deno_network.ts";
 import { FsDisk } from "../disk/fs_disk.ts";
-import { http1 } from "../http/http1_server.ts";
+import { http1 } from "../http/http1.ts";
 import { isCached } from "../linux_calls.ts";
 import { NetworkPoll } from "./network_poll.ts";
 import { nodeDatagrams } from "../node/node_datagrams.ts";

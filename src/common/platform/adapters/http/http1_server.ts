@@ -7,12 +7,11 @@
 
 import { type HttpResponse, ReceivedRequest } from "../../http_messages.ts";
 import { formatAddress } from "../../network/address.ts";
-import { type Http, type HttpHandler, type HttpServer, type HttpTls, isEventStream } from "../../http.ts";
-import type { Address, Connection, Listener, Network } from "../../network/network.ts";
+import { type HttpHandler, type HttpServer, isEventStream } from "../../http.ts";
+import type { Address, Connection, Listener } from "../../network/network.ts";
 import { every } from "../../time/repeater.ts";
 import { BadRequestError, Http1Input, type RequestBody, type RequestHead } from "./http1_input.ts";
 import { type Sending, sendResponse } from "./http1_output.ts";
-import { httpClient } from "./http_client.ts";
 import { systemClock, systemTimers } from "../system_time.ts";
 
 /** The server closes a connection that has been idle for this long, in milliseconds. */
@@ -245,7 +244,7 @@ class Incoming {
   }
 }
 
-class Http1Server implements HttpServer {
+export class Http1Server implements HttpServer {
   readonly address: Address;
   onKafkaClient: (remote: Address) => void = () => {};
   readonly #listener: Listener;
@@ -328,16 +327,4 @@ class Http1Server implements HttpServer {
     await empty.promise;
     timer.cancel();
   }
-}
-
-/** Returns an HTTP/1.1 implementation that runs over `network`. */
-export function http1(network: Network): Http {
-  return {
-    // deno-lint-ignore require-await -- what is thrown becomes a rejection
-    async serve(address: Address, handler: HttpHandler, tls?: HttpTls): Promise<HttpServer> {
-      const listener = network.listen(address, tls === undefined ? {} : { tls: () => tls.side() });
-      return new Http1Server(listener, handler, tls === undefined ? "http" : "https");
-    },
-    ...httpClient,
-  };
 }

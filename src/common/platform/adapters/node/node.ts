@@ -4,7 +4,7 @@ import type { Platform } from "../../platform.ts";
 import { awsProviders } from "../aws_providers.ts";
 import { applyInThread } from "../byte_threads.ts";
 import { FsDisk } from "../disk/fs_disk.ts";
-import { http1 } from "../http/http1_server.ts";
+import { http1 } from "../http/http1.ts";
 import { withAllInterfaces } from "../network/all_interfaces.ts";
 import { withExclusivePorts } from "../network/exclusive_ports.ts";
 import { startHelper } from "../process/children.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { denoPlatform } from "../../../../../src/common/platform/adapters/deno/deno.ts";
-import { http1 } from "../../../../../src/common/platform/adapters/http/http1_server.ts";
+import { http1 } from "../../../../../src/common/platform/adapters/http/http1.ts";
 import type { HttpHandler } from "../../../../../src/common/platform/http.ts";
 import { exchange } from "../../../../harness/raw_http.ts";
 import { TestAuthority } from "../../../../harness/certificates.ts";
