@@ -57,6 +57,10 @@ export const DETECTION = {
   maxFetchWaitMs: 500,
   /** A node has contact with the quorum for this multiple of that wait. It protects data, so it counts real time. */
   contactFactor: 1.2,
+  /** A fetch's wait and its round trip together take at most this multiple, so that the contact does not expire. */
+  fetchCycleFactor: 1.1,
+  /** A fetch waits at least this share of the longest wait, however slow the link or the leader is. */
+  minWaitShare: 0.2,
   /** The pause between pre-votes while the leader is silent and gossip reports it as dead. */
   preVoteRetryMs: 100,
   /** A timeout closes the connection, and a hundred new connections would overload a leader that is already slow. */

@@ -6,6 +6,7 @@
  * leader.
  */
 
+import { assert } from "../../../common/core/assert.ts";
 import { DETECTION } from "../../../common/core/failure_detection.ts";
 import { NO_NODE, type NodeId, type Offset, offset } from "../../../common/core/ids.ts";
 import {
@@ -102,6 +103,7 @@ export function handleFetchResponse(replica: Replica, sent: Outstanding, respons
   }
   if (response.errorCode !== NONE) return handleFetchError(replica, sent, response);
   heardFromLeader(replica, state);
+  noteRoundTrip(replica, state, sent);
   state.leaderHighWatermark = response.highWatermark;
   if (response.snapshotId !== null) {
     if (response.snapshotId.offset <= replica.highWatermark) {
@@ -230,6 +232,24 @@ function heardFromLeader(replica: Replica, state: FollowerState): void {
   state.fetchDeadlineMs = replica.fetchDeadlineMs();
 }
 
+/** A response that arrives before the end of the fetch's wait does not show how long the leader has held it. */
+function noteRoundTrip({ nowMs }: Replica, state: FollowerState, { request, sentMs }: Outstanding): void {
+  assert(request.type === "fetch", "a fetch response answers a fetch");
+  const lateMs = nowMs - sentMs - request.maxWaitMs;
+  if (lateMs >= 0) state.roundTripMs = lateMs;
+}
+
+/**
+ * How long the leader may hold the next fetch. A distant follower asks for less, because its contact with the quorum
+ * would otherwise expire before each response.
+ */
+function fetchWaitMs({ config, isVoter }: Replica, { roundTripMs }: FollowerState): number {
+  const { fetchMaxWaitMs } = config;
+  const usualMs = isVoter ? fetchMaxWaitMs : observerWaitMs(config);
+  const inTimeMs = fetchMaxWaitMs * DETECTION.fetchCycleFactor - roundTripMs;
+  return Math.floor(Math.min(usualMs, Math.max(inTimeMs, fetchMaxWaitMs * DETECTION.minWaitShare)));
+}
+
 /** Advances the high watermark to the leader's high watermark, but not beyond the local log end offset. */
 export function followHighWatermark(replica: Replica, leaderHighWatermark: Offset): void {
   replica.advanceHighWatermark(offset(Math.min(leaderHighWatermark, replica.log.logEndOffset)));
@@ -280,8 +300,7 @@ export function pollFollower(replica: Replica, state: FollowerState): boolean {
   pollUpkeep(replica, state);
   if (!replica.peers.isReady(replica.leaderId, replica.nowMs) || !isFlushed(replica)) return false;
   if (state.download === null) {
-    const waitMs = replica.isVoter ? replica.config.fetchMaxWaitMs : observerWaitMs(replica.config);
-    sendFetch(replica, replica.leaderId, replica.leaderEndpoints, waitMs);
+    sendFetch(replica, replica.leaderId, replica.leaderEndpoints, fetchWaitMs(replica, state));
   } else {
     replica.send(replica.leaderId, replica.leaderEndpoints, {
       type: "fetchSnapshot",

@@ -111,6 +111,7 @@ export function becomeFollower(
     role: "follower",
     fetchDeadlineMs: replica.fetchDeadlineMs(),
     hasFetched: false,
+    roundTripMs: 0,
     leaderHighWatermark: offset(-1),
     download: null,
     upkeepAtMs: replica.nowMs,

@@ -64,6 +64,8 @@ export interface FollowerState {
    * rejected. Reset when the follower suspects that the leader has failed.
    */
   hasFetched: boolean;
+  /** The time that the last fully held fetch took beyond its wait. */
+  roundTripMs: number;
   /** The leader's last known high watermark; -1 when unknown. */
   leaderHighWatermark: Offset;
   download: SnapshotDownload | null;

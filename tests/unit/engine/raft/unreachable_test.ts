@@ -100,6 +100,22 @@ Deno.test("raft: a follower counts as connected only shortly after a timely fetc
   assert.equal(alone.raft.hasQuorumContact(alone.nowMs + 60_000), true);
 });
 
+Deno.test("raft: an idle follower stays in contact with a distant leader", () => {
+  for (const roundTripMs of [0, 40, 110, 200, 450]) {
+    const replica = followerOfTwo();
+    const gapsMs: number[] = [];
+    for (let fetches = 0; fetches < 10; fetches++) {
+      const gapMs = replica.sent("fetch")!.request.maxWaitMs + roundTripMs;
+      replica.advance(gapMs);
+      // The first responses show the round trip.
+      if (fetches > 3) assert(replica.raft.hasQuorumContact(replica.nowMs), `round trip ${roundTripMs}`);
+      replica.answerFetch();
+      gapsMs.push(gapMs);
+    }
+    assert(gapsMs.every((gapMs) => gapMs >= 500), "fetches are no more frequent than on a short link");
+  }
+});
+
 Deno.test("raft: a follower counts as in contact with the quorum only after a Fetch response, not on learning the leader's id", () => {
   const replica = new TestReplica({ id: 1 });
   replica.follow(2, 3);
