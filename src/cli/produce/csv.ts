@@ -104,9 +104,12 @@ async function* recordsOf(batches: AsyncIterable<Row[]>, options: CsvOptions, li
   yield lines.splice(0);
 }
 
-/** R's `write.table` quotes the names, numbers the rows from "1", and gives that column no cell in the header. */
+/**
+ * R's `write.table` quotes the names, numbers the rows from "1", and gives that column no cell in the header. In CSV,
+ * R writes such a cell, so a shorter header there lacks a name.
+ */
 function hasRowNames(header: Row, first: Row): boolean {
-  return first.length === header.length + 1 && header.raw.startsWith('"') && first.raw.startsWith('"1"');
+  return first.length === header.length + 1 && header.raw.startsWith('"') && first.raw.startsWith('"1"\t');
 }
 
 const isFilled = (cell: string) => cell.trim() !== "";

@@ -21,8 +21,7 @@ const EARLY_QUOTE =
   `a cell continues after its closing quote; remove any title above the header, or ${QUOTE_ADVICE}`;
 const OPEN_QUOTE = "a cell has no closing quote";
 const SEVERAL_ROWS =
-  "a cell begins with a quote that a later line closes, but each of these lines could also be a row; " +
-  "save the file as CSV";
+  "a cell begins with a quote that a later line closes, but these lines could also be rows; save the file as CSV";
 const NOT_UTF8 = "the input is neither UTF-8 nor UTF-16; save it as UTF-8";
 
 export class Row {
@@ -155,7 +154,8 @@ class Splitter {
         row = this.#row(from, start, false);
       }
       if (typeof row !== "string" && !isAllUtf8 && !isUtf8(lines.subarray(from, this.#at))) row = NOT_UTF8;
-      if (typeof row !== "string" && this.#hasQuotedNewline && mayBeSeveralRows(row)) row = SEVERAL_ROWS;
+      const spansTsvLines = this.#hasQuotedNewline && this.#takesBareQuotes;
+      if (typeof row !== "string" && spansTsvLines && mayBeSeveralRows(row)) row = SEVERAL_ROWS;
       if (typeof row === "string") return { rows, length: from, problem: row };
       rows.push(row);
     }
@@ -246,11 +246,13 @@ class Splitter {
   }
 }
 
-/** Whether a row of TSV spans several lines, each of which could also be a row with a bare quote. */
-function mayBeSeveralRows({ cells, raw }: Row): boolean {
-  if (cells.length === 1 || !cells.some((cell) => cell.includes("\t"))) return false;
-  const lines = raw.split(/\r\n|\n|\r/).filter((line) => line !== "");
+/** Whether the first line of a row of TSV, and one of its later lines, could each be a row with a bare quote. */
+function mayBeSeveralRows({ length, raw }: Row): boolean {
+  const isRow = (line: string) => {
+    const cells = line.split("\t");
+    return cells.length >= length && cells.slice(length).join("").trim() === "";
+  };
+  const [first, ...later] = raw.split(/\r\n|\n|\r/);
   // A line that begins with a tab is indented text, as in a stack trace.
-  return lines.length > 1 &&
-    lines.every((line) => !line.startsWith("\t") && line.split("\t").length === cells.length);
+  return length > 1 && isRow(first!) && later.some((line) => !line.startsWith("\t") && isRow(line));
 }

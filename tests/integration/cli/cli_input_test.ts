@@ -271,6 +271,9 @@ Deno.test("produce reads the files of pandas and R, whose first column has no na
     '={"_index":"0","index":"a"}',
   ]);
   assert.match((await produced(["--format", "csv"], "a,,b\n1,2,3\n")).stderr, /column 2 has no name/);
+  const lacksName = await produced(["--format", "csv"], '"id","name"\n"1","Ann","ann@example.org"\n');
+  assert.match(lacksName.stderr, /row 2: /);
+  assert.deepEqual(lacksName.records, []);
 });
 
 Deno.test("a quote in TSV is text unless it encloses a cell", async () => {
@@ -286,9 +289,11 @@ Deno.test("a quote in TSV is text unless it encloses a cell", async () => {
     'k\tv\n"ann"\t"5\\" disk"\n"b""en"\t5"\n',
   );
   assert.deepEqual(mixed.records, ['ann={"k":"ann","v":"5\\" disk"}', 'b"en={"k":"b\\"en","v":"5\\""}']);
-  const merged = await produced(["--format", "csv"], 'k\tv\n1\t"Heroes\n2\tx\n3\tdisk 5"\n');
-  assert.match(merged.stderr, /row 2: .* each of these lines could also be a row/);
-  assert.deepEqual(merged.records, []);
+  for (const between of ["2\tx", "2\tx\n\tno key yet", "2\tx\t", "2"]) {
+    const merged = await produced(["--format", "csv"], `k\tv\n1\t"Heroes\n${between}\n3\tdisk 5"\n`);
+    assert.match(merged.stderr, /row 2: .* these lines could also be rows/);
+    assert.deepEqual(merged.records, []);
+  }
   const trace = await produced(["--format", "csv"], 'k\tv\n1\t"Error\n\tat a\n\tat b"\n', "%v");
   assert.deepEqual(trace.records.map((one) => JSON.parse(one).v), ["Error\n\tat a\n\tat b"]);
 });
