@@ -181,7 +181,7 @@ Deno.test("with a nonexistent TMPDIR, broker --ephemeral and demo exit with 1 an
   const env = { TMPDIR: `${temporaryDirectory()}/missing` };
   for (const line of ["broker --ephemeral --listen 127.0.0.1:0 --http off", "demo --http 127.0.0.1:0"]) {
     const { code, stderr } = await runSluice(line.split(" "), { env });
-    assert.match(stderr, /create a temporary directory in \S+missing: ENOENT.*\n$/);
+    assert.match(stderr, /create a temporary directory \(set TMPDIR.*\) in \S+missing: ENOENT.*\n$/);
     assert.equal(code, 1);
   }
 });

@@ -8,5 +8,6 @@ import { onDisk } from "./disk_errors.ts";
 /** Creates an empty directory that only its owner can use. Throws `DiskError`. */
 export function makeTemporaryDirectory(prefix: string): string {
   const parent = tmpdir();
-  return onDisk("create a temporary directory in", parent, () => mkdtempSync(join(parent, prefix)));
+  const action = "create a temporary directory (set TMPDIR to choose where) in";
+  return onDisk(action, parent, () => mkdtempSync(join(parent, prefix)));
 }
