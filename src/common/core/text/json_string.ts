@@ -96,7 +96,8 @@ export class JsonStringWriter {
           at++;
           continue;
         }
-        if (byte > 0x7f && !(isChecked ||= isUtf8(bytes.subarray(at, end)))) {
+        // Data in the registry's format begins with a zero, and is seldom text. The early check saves escaping it.
+        if ((byte > 0x7f || byte === 0) && !(isChecked ||= isUtf8(bytes.subarray(at, end)))) {
           output.position = start;
           return false;
         }

@@ -209,8 +209,11 @@ export class JsonPrinter {
 
   /** Writes bytes as a JSON string. Returns false, and writes nothing, if they need base64. */
   #writeText(output: ByteWriter, span: Span): boolean {
-    if (span.length >= MIN_PLACEHOLDER_BYTES && containsPlaceholder(span.view)) return false;
-    return this.#strings.write(output, span.bytes, span.from, span.to);
+    const start = output.position;
+    if (!this.#strings.write(output, span.bytes, span.from, span.to)) return false;
+    if (span.length < MIN_PLACEHOLDER_BYTES || !containsPlaceholder(span.view)) return true;
+    output.position = start;
+    return false;
   }
 
   /** `unchecked` is the record if its checksum is still missing. */
