@@ -1,6 +1,5 @@
 /** The records of a batch (KIP-98), read without copying. */
 
-import { partOf } from "../core/bytes/buffers.ts";
 import { decodeUtf8 } from "../core/bytes/bytes.ts";
 import { addLongs, type Long } from "../core/bytes/long.ts";
 import { isSameList } from "../core/collections/lists.ts";
@@ -206,7 +205,7 @@ export class RecordCursor {
       const length = reader.readVarint();
       headers.push({
         key,
-        value: length < 0 ? null : partOf(payload, reader.skip(length, endAt), reader.position),
+        value: length < 0 ? null : payload.subarray(reader.skip(length, endAt), reader.position),
       });
     }
     return headers;
