@@ -151,7 +151,8 @@ class Splitter {
       const start = this.#to;
       let row = this.#row(from, start, true);
       if (typeof row === "string" && this.#takesBareQuotes && (isEnd || row !== OPEN_QUOTE)) {
-        row = this.#row(from, start, false);
+        const bare = this.#row(from, start, false);
+        if (row !== OPEN_QUOTE || this.#hasCompleteLinesLeft) row = bare;
       }
       if (typeof row !== "string" && !isAllUtf8 && !isUtf8(lines.subarray(from, this.#at))) row = NOT_UTF8;
       const spansTsvLines = this.#hasQuotedNewline && this.#takesBareQuotes;
@@ -160,6 +161,12 @@ class Splitter {
       rows.push(row);
     }
     return { rows, length: lines.length, problem: null };
+  }
+
+  /** If none follow a quote that is never closed, the input may have been cut off within a quoted cell. */
+  get #hasCompleteLinesLeft(): boolean {
+    const { lines } = this;
+    return !isBlank(lines, this.#at, lines.length) && (lines.at(-1) === NEWLINE || lines.at(-1) === RETURN);
   }
 
   /** Returns the row that begins at `from`, or its problem. Its cells are copied to `start`. */
@@ -246,13 +253,13 @@ class Splitter {
   }
 }
 
-/** Whether the first line of a row of TSV, and one of its later lines, could each be a row with a bare quote. */
+/** Whether the lines of a row of TSV are also valid as rows with bare quotes. */
 function mayBeSeveralRows({ length, raw }: Row): boolean {
   const isRow = (line: string) => {
     const cells = line.split("\t");
     return cells.length >= length && cells.slice(length).join("").trim() === "";
   };
-  const [first, ...later] = raw.split(/\r\n|\n|\r/);
-  // A line that begins with a tab is indented text, as in a stack trace.
-  return length > 1 && isRow(first!) && later.some((line) => !line.startsWith("\t") && isRow(line));
+  const lines = raw.split(/\r\n|\n|\r/).filter((line) => line.trim() !== "");
+  // If all later lines begin with a tab, they are indented text, as in a stack trace.
+  return length > 1 && lines.every(isRow) && lines.slice(1).some((line) => !line.startsWith("\t"));
 }

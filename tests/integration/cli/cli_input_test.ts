@@ -277,7 +277,7 @@ Deno.test("produce reads the files of pandas and R, whose first column has no na
 });
 
 Deno.test("a quote in TSV is text unless it encloses a cell", async () => {
-  const cells = ['5" disk', '"Hello" she said', '"open', '"too', '"quoted\t""x""\ny"', '"last'];
+  const cells = ['5" disk', '"Hello" she said', '"open', '"too', '"quoted\t""x""\ny"', '"last', "end"];
   const { records } = await produced(
     ["--format", "csv"],
     `n\ttext\r\n${cells.map((one) => `1\t${one}\r\n`).join("")}`,
@@ -289,10 +289,17 @@ Deno.test("a quote in TSV is text unless it encloses a cell", async () => {
     'k\tv\n"ann"\t"5\\" disk"\n"b""en"\t5"\n',
   );
   assert.deepEqual(mixed.records, ['ann={"k":"ann","v":"5\\" disk"}', 'b"en={"k":"b\\"en","v":"5\\""}']);
-  for (const between of ["2\tx", "2\tx\n\tno key yet", "2\tx\t", "2"]) {
+  for (const between of ["2\tx", "2\tx\n\tno key yet", "2\tx\t", ""]) {
     const merged = await produced(["--format", "csv"], `k\tv\n1\t"Heroes\n${between}\n3\tdisk 5"\n`);
     assert.match(merged.stderr, /row 2: .* these lines could also be rows/);
     assert.deepEqual(merged.records, []);
+  }
+  const table = await produced(["--format", "csv"], 'k\tv\n1\t"Prices\ntea\t3\nin euros"\n', "%v");
+  assert.deepEqual(table.records.map((one) => JSON.parse(one).v), ["Prices\ntea\t3\nin euros"]);
+  for (const end of ['"first line\nname\tval', '"He said ""hi"" and th', '"first line\r\n']) {
+    const cut = await produced(["--format", "csv"], `k\tv\n1\t${end}`);
+    assert.match(cut.stderr, /row 2: a cell has no closing quote/);
+    assert.deepEqual(cut.records, []);
   }
   const trace = await produced(["--format", "csv"], 'k\tv\n1\t"Error\n\tat a\n\tat b"\n', "%v");
   assert.deepEqual(trace.records.map((one) => JSON.parse(one).v), ["Error\n\tat a\n\tat b"]);

@@ -80,8 +80,14 @@ Deno.test("rows and quoting errors are those of csv-parse, for every delimiter a
 });
 
 Deno.test("a line of TSV with an irregular quote is split at every tab, and its neighbours keep their quoting", async () => {
-  const text = '"a\tb"\tc\n5" pipe\t"say ""é"""\t"R \\"x\\""\t"\t""\n"d\ne"\tf\n"open\tg\n';
-  const rows = [["a\tb", "c"], ['5" pipe', 'say "é"', 'R "x"', '"', ""], ["d\ne", "f"], ['"open', "g"]];
+  const text = '"a\tb"\tc\n5" pipe\t"say ""é"""\t"R \\"x\\""\t"\t""\n"d\ne"\tf\n"open\tg\nh\n';
+  const rows = [
+    ["a\tb", "c"],
+    ['5" pipe', 'say "é"', 'R "x"', '"', ""],
+    ["d\ne", "f"],
+    ['"open', "g"],
+    ["h"],
+  ];
   for (const size of [1, 7, 100]) {
     assert.deepEqual(await split(encodeUtf8(text), "\t", size), { rows, problem: null });
   }
