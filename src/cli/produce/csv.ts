@@ -6,7 +6,8 @@
 import { UsageError } from "../../common/core/errors.ts";
 import { parseGiven, printExact } from "../../common/core/text/exact_json.ts";
 import { emptyRecord, type NewRecord } from "../../tools/admin/records/new_record.ts";
-import { partOf } from "../../common/core/bytes/buffers.ts";
+import { sum } from "../../common/core/collections/lists.ts";
+import { partOf, viewOf } from "../../common/core/bytes/buffers.ts";
 import { ByteWriter, encodeUtf8 } from "../../common/core/bytes/bytes.ts";
 import { CLOSE_OBJECT, OPEN_OBJECT } from "../../common/core/text/json_characters.ts";
 import type { JsonData } from "../../common/core/text/json_scanner.ts";
@@ -41,8 +42,6 @@ type CsvLine = Line<NewRecord | null>;
 const INDEX_NAME = "index";
 /** The values of rows share buffers of this size. */
 const BUFFER_BYTES = 65_536;
-/** The space that is set aside for the name of a field. */
-const LABEL_BYTES = 32;
 const TITLE_ADVICE = "if the first line is a title, remove it";
 
 /** The numbers that may be a date or time without separators, rather than a count of days or milliseconds. */
@@ -180,7 +179,7 @@ function converterFor(names: readonly string[], options: CsvOptions) {
   const { topic, keyColumn, types } = options;
   const jsonColumns = options.jsonColumns.map((given) => columnNamed(given, names));
   const columnOf = (name: string, type = TEXT_CELL): Column => {
-    const label = new DataView(encodeUtf8(`,${JSON.stringify(name)}:`).slice().buffer);
+    const label = viewOf(encodeUtf8(`,${JSON.stringify(name)}:`));
     return jsonColumns.includes(name)
       ? { label, isText: false, read: (cell) => jsonCell(cell, name) }
       : { label, isText: type.isText, read: (cell) => typedCell(cell, name, type) };
@@ -224,18 +223,21 @@ function keyIn(row: Row, index: number, { isText, read }: Column): JsonData | nu
 /** Writes the cells of each row as a JSON object. */
 class ValueWriter {
   readonly #columns: readonly Column[];
+  /** The size of a row's object without the text of its cells: labels, quotes and the closing brace. */
+  readonly #frameBytes: number;
   readonly #strings = new JsonStringWriter("standard");
   #output = new ByteWriter(0);
 
   constructor(columns: readonly Column[]) {
     this.#columns = columns;
+    this.#frameBytes = sum(columns.map(({ label }) => label.byteLength + 2)) + 1;
   }
 
   /** The result stays valid, because a full buffer is replaced and never reused. */
   write(row: Row): Uint8Array {
     const { content, bounds } = row;
     // Growing the buffer would copy the earlier results.
-    const expectedBytes = 2 * (bounds[row.length]! - bounds[0]!) + LABEL_BYTES * row.length;
+    const expectedBytes = 2 * (bounds[row.length]! - bounds[0]!) + this.#frameBytes;
     if (this.#output.position + expectedBytes > this.#output.capacity) {
       this.#output = new ByteWriter(Math.max(BUFFER_BYTES, expectedBytes));
     }
