@@ -1,5 +1,6 @@
 /** Builds a batch of magic 2 from records, appended one by one. */
 
+import { viewOf } from "../core/bytes/buffers.ts";
 import { assert } from "../core/assert.ts";
 import { ByteWriter, encodeUtf8 } from "../core/bytes/bytes.ts";
 import { type Long, subtractLongs } from "../core/bytes/long.ts";
@@ -62,7 +63,7 @@ export class RecordRanges {
 
   constructor(bytes: Uint8Array, headers: readonly RecordHeader[], timestamp: number) {
     this.bytes = bytes;
-    this.view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    this.view = viewOf(bytes);
     this.timestamp = timestamp;
     const keys = encodeKeys(headers);
     this.tail = new Uint8Array(headersBytes(headers, keys));

@@ -15,6 +15,7 @@
  * A witness is a node that failed to reach the suspected node.
  */
 
+import { viewOf } from "../../common/core/bytes/buffers.ts";
 import type { NodeId } from "../../common/core/ids.ts";
 import type { News, Standing } from "./types.ts";
 
@@ -81,7 +82,7 @@ export function encodeMessage(message: GossipMessage): Uint8Array<ArrayBuffer> {
 /** Decodes a message; null if the bytes are invalid. */
 export function decodeMessage(bytes: Uint8Array): GossipMessage | null {
   if (bytes.length < HEAD_BYTES || bytes.length > MAX_MESSAGE_BYTES) return null;
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  const view = viewOf(bytes);
   const kind = kinds[view.getUint8(1)];
   const count = view.getUint8(24);
   if (view.getUint8(0) !== VERSION || kind === undefined || count > MAX_NEWS) return null;

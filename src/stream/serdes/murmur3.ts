@@ -1,5 +1,6 @@
 /** MurmurHash3 with 128 bits, in the form for 32-bit processors. */
 
+import { viewOf } from "../../common/core/bytes/buffers.ts";
 import { idOfBytes } from "../stores/rows/key_codec.ts";
 
 const MULTIPLIERS = [0x239b961b, 0xab0e9789, 0x38b34ae5, 0xa1e38b93] as const;
@@ -36,7 +37,7 @@ function blend(lanes: Int32Array): void {
 export function murmur3(bytes: Uint8Array, seed = 0): string {
   const lanes = new Int32Array(4).fill(seed);
   const blocksEnd = bytes.length & ~15;
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  const view = viewOf(bytes);
   for (let at = 0; at < blocksEnd; at += 16) {
     for (let lane = 0; lane < 4; lane++) {
       const taken = rotateLeft(

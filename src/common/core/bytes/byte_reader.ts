@@ -3,6 +3,7 @@
  * remain before anything is allocated.
  */
 
+import { viewOf } from "./buffers.ts";
 import { DecodeError } from "../errors.ts";
 import type { Uuid } from "../ids.ts";
 import { type Long, toLong } from "./long.ts";
@@ -65,14 +66,14 @@ export class ByteReader {
     this.#bytes = bytes;
     this.position = from;
     this.#end = to;
-    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+    this.#view = viewOf(bytes);
   }
 
   /** Resets the reader, optionally to other bytes. This avoids the small cost of creating a new reader. */
   restart(bytes: Uint8Array, from: number, to: number): void {
     if (bytes !== this.#bytes) {
       this.#bytes = bytes;
-      this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+      this.#view = viewOf(bytes);
     }
     this.position = from;
     this.#end = to;

@@ -13,6 +13,7 @@
  *     batches
  */
 
+import { viewOf } from "../../../common/core/bytes/buffers.ts";
 import { decodeUtf8, encodeUtf8 } from "../../../common/core/bytes/bytes.ts";
 import type { Uuid } from "../../../common/core/ids.ts";
 import { DiskError, type DiskFile } from "../../../common/platform/disk.ts";
@@ -152,7 +153,7 @@ export class EntryBuffer {
  * of a later release.
  */
 export function* readEntries(bytes: Uint8Array, path: string): Generator<JournalEntry> {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  const view = viewOf(bytes);
   for (let at = 0; at + HEADER_BYTES <= bytes.length;) {
     const end = at + view.getUint32(at + SIZE_AT);
     const isIntact = end >= at + HEADER_BYTES && end <= bytes.length &&

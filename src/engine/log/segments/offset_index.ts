@@ -7,6 +7,7 @@
  * A search takes the last entry at or below the wanted offset, and scans the segment forward from there.
  */
 
+import { viewOf } from "../../../common/core/bytes/buffers.ts";
 import { assert } from "../../../common/core/assert.ts";
 import { partitionPoint } from "../../../common/core/collections/lists.ts";
 import type { Disk } from "../../../common/platform/disk.ts";
@@ -132,7 +133,7 @@ export class OffsetIndex {
     if (bytes.length % OFFSET_INDEX_ENTRY_BYTES !== 0) return null;
     const count = bytes.length / OFFSET_INDEX_ENTRY_BYTES;
     const entries = new Uint32Array(count * 2);
-    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    const view = viewOf(bytes);
     let lastRelative = -1;
     let lastPosition = -1;
     for (let at = 0; at < entries.length; at += 2) {

@@ -1,5 +1,6 @@
 /** How the chunks of a segment are encoded: compressed with zstd, encrypted, or both. Compression comes first. */
 
+import { viewOf } from "../../../common/core/bytes/buffers.ts";
 import { fromBase64 } from "../../../common/core/bytes/base64.ts";
 import { DecodeError, messageOf } from "../../../common/core/errors.ts";
 import type { Loop } from "../../../common/core/work/runner.ts";
@@ -236,7 +237,7 @@ function decodeSizes(text: string, count: number): number[] {
   if (compressed === null) throw new DecodeError("cannot read manifest: the chunk sizes are not Base64");
   try {
     const bytes = zstdDecompress(compressed, MAX_SIZES_BYTES);
-    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    const view = viewOf(bytes);
     if (view.getInt32(0) !== count) {
       throw new DecodeError(`the list of chunk sizes has ${view.getInt32(0)} chunks, expected ${count}`);
     }

@@ -3,6 +3,7 @@
  * between its phases are in rebalance.ts, join.ts, sync.ts and session.ts.
  */
 
+import { viewOf } from "../../../../common/core/bytes/buffers.ts";
 import { assert } from "../../../../common/core/assert.ts";
 import { ByteReader } from "../../../../common/core/bytes/bytes.ts";
 import { Deadline } from "../../../../common/core/collections/deadlines.ts";
@@ -362,7 +363,7 @@ export function subscribedTopicsOf(metadata: Uint8Array): string[] | null {
 
 /** Whether `metadata` begins with the same topics as the valid subscription `known`. It decodes no names. */
 function hasSameTopics(metadata: Uint8Array, known: Uint8Array): boolean {
-  const view = new DataView(known.buffer, known.byteOffset, known.byteLength);
+  const view = viewOf(known);
   let end = 6;
   for (let count = view.getInt32(2); count > 0; count--) end += 2 + view.getInt16(end);
   return isSameList(metadata.subarray(0, end), known.subarray(0, end));
